@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from comity._contracts.catalogue import CONTRACTS, contract_of, newest_first
 from comity._contracts.kernel.identifiers import IdentifierError
-from comity._contracts.kernel.identify import require_canonical
+from comity._contracts.kernel.identify import check_payload, require_canonical
 from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
@@ -52,30 +52,7 @@ SCHEMAS: Mapping[str, Schema] = _NewestSchemas()
 
 def validate_payload(kind: str, payload: Mapping[str, object]) -> None:
     """Raise PayloadError, with the outcome that execution would give, unless the payload is valid for `kind`."""
-    schema = SCHEMAS.get(kind)
-    if schema is None:
-        raise PayloadError(Outcome.KIND_UNKNOWN, "", f"expected a kind that a contract knows, got {kind}")
-    try:
-        schema.check("", payload)
-    except PayloadError as error:
-        raise _with_suggestion(error) from error.__cause__
-
-
-def _with_suggestion(error: PayloadError) -> PayloadError:
-    """Return the error with a suggested identifier added, if there is one."""
-    if error.identifier is not None:
-        try:
-            require_canonical(*error.identifier)
-        except IdentifierError as told:
-            return PayloadError(error.outcome, error.path, _identifier_detail(told, error.path, error.identifier[1]))
-    return error
-
-
-def _identifier_detail(error: IdentifierError, path: str, text: str) -> str:
-    """Word the error for a message that begins with the field's path."""
-    if error.kind == "vehicle" and "/" not in text:
-        return f"expected a whole plate with its country, such as KZ/123ABC18, or fleet/ID, got {text!r:.60}"
-    return str(error).removeprefix(f"{path}: ")
+    check_payload(kind, SCHEMAS.get(kind), payload)
 
 
 def validate_subject(kind: str, sub: str) -> None:
@@ -120,7 +97,7 @@ def validate_signable(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
 
 
 def _declaration_fault(payload: Mapping[Any, Any]) -> Fault | None:
-    # These import several versions of the contract, which a truck or a lane never needs.
+    # These import the schemas of a declaration, which a truck or a lane never needs.
     from comity._contracts.declaration.newest import MAX_DOCUMENTS, consistency_fault, figures_fault
     from comity._contracts.declaration.sealed_field_rules import sealed_fields_fault
 

@@ -519,136 +519,76 @@ export const DECLARATION_REPLAY = {
     "- lodge": [
       "lodged"
     ],
-    "lodged register": [
-      "registered"
+    "accepted accept_amendment": [
+      "accepted"
     ],
-    "lodged reject": [
-      "rejected"
-    ],
-    "registered reject": [
-      "rejected"
-    ],
-    "registered accept": [
+    "accepted attach": [
       "accepted"
     ],
     "accepted control": [
       "under_control"
     ],
-    "under_control control_result": [
+    "accepted correct_number": [
       "accepted"
     ],
-    "under_control refuse": [
-      "refused"
+    "accepted invalidate": [
+      "invalidated"
+    ],
+    "accepted name_carrier": [
+      "accepted"
     ],
     "accepted refuse": [
       "refused"
     ],
-    "registered request_amendment": [
-      "registered"
-    ],
-    "accepted request_amendment": [
-      "accepted"
-    ],
-    "registered accept_amendment": [
-      "accepted"
-    ],
-    "accepted accept_amendment": [
-      "accepted"
-    ],
-    "registered refuse_amendment": [
-      "accepted"
-    ],
     "accepted refuse_amendment": [
+      "accepted"
+    ],
+    "accepted refuse_invalidation": [
       "accepted"
     ],
     "accepted release": [
       "released"
     ],
-    "released clear": [
-      "cleared"
-    ],
-    "lodged request_invalidation": [
-      "lodged"
-    ],
-    "registered request_invalidation": [
-      "registered"
+    "accepted request_amendment": [
+      "accepted"
     ],
     "accepted request_invalidation": [
       "accepted"
-    ],
-    "under_control request_invalidation": [
-      "under_control"
-    ],
-    "lodged refuse_invalidation": [
-      "lodged"
-    ],
-    "registered refuse_invalidation": [
-      "registered"
-    ],
-    "accepted refuse_invalidation": [
-      "accepted"
-    ],
-    "under_control refuse_invalidation": [
-      "under_control"
-    ],
-    "lodged invalidate": [
-      "invalidated"
-    ],
-    "registered invalidate": [
-      "invalidated"
-    ],
-    "accepted invalidate": [
-      "invalidated"
-    ],
-    "under_control invalidate": [
-      "invalidated"
-    ],
-    "released invalidate": [
-      "invalidated"
-    ],
-    "released request_amendment": [
-      "released"
-    ],
-    "cleared request_amendment": [
-      "cleared"
-    ],
-    "released accept_amendment": [
-      "released"
     ],
     "cleared accept_amendment": [
       "cleared",
       "released"
     ],
-    "released refuse_amendment": [
-      "released"
-    ],
-    "cleared refuse_amendment": [
+    "cleared attach": [
       "cleared"
-    ],
-    "released correct": [
-      "released"
     ],
     "cleared correct": [
       "cleared",
       "released"
     ],
-    "released request_invalidation": [
+    "cleared correct_number": [
+      "cleared"
+    ],
+    "cleared name_carrier": [
+      "cleared"
+    ],
+    "cleared refuse_amendment": [
+      "cleared"
+    ],
+    "cleared reopen": [
       "released"
     ],
-    "released refuse_invalidation": [
-      "released"
+    "cleared request_amendment": [
+      "cleared"
     ],
-    "released reopen": [
-      "accepted"
+    "invalidated attach": [
+      "invalidated"
     ],
-    "rejected reopen": [
-      "lodged",
-      "registered"
+    "invalidated correct_number": [
+      "invalidated"
     ],
-    "refused reopen": [
-      "accepted",
-      "under_control",
-      "registered"
+    "invalidated name_carrier": [
+      "invalidated"
     ],
     "invalidated reopen": [
       "lodged",
@@ -657,83 +597,143 @@ export const DECLARATION_REPLAY = {
       "under_control",
       "released"
     ],
-    "cleared reopen": [
-      "released"
+    "lodged attach": [
+      "lodged"
+    ],
+    "lodged invalidate": [
+      "invalidated"
     ],
     "lodged name_carrier": [
       "lodged"
     ],
-    "registered name_carrier": [
+    "lodged refuse_invalidation": [
+      "lodged"
+    ],
+    "lodged register": [
       "registered"
     ],
-    "accepted name_carrier": [
-      "accepted"
-    ],
-    "under_control name_carrier": [
-      "under_control"
-    ],
-    "released name_carrier": [
-      "released"
-    ],
-    "cleared name_carrier": [
-      "cleared"
-    ],
-    "rejected name_carrier": [
+    "lodged reject": [
       "rejected"
+    ],
+    "lodged request_invalidation": [
+      "lodged"
+    ],
+    "refused attach": [
+      "refused"
+    ],
+    "refused correct_number": [
+      "refused"
     ],
     "refused name_carrier": [
       "refused"
     ],
-    "invalidated name_carrier": [
-      "invalidated"
+    "refused reopen": [
+      "accepted",
+      "under_control",
+      "registered"
+    ],
+    "registered accept": [
+      "accepted"
+    ],
+    "registered accept_amendment": [
+      "accepted"
+    ],
+    "registered attach": [
+      "registered"
     ],
     "registered correct_number": [
       "registered"
     ],
-    "accepted correct_number": [
+    "registered invalidate": [
+      "invalidated"
+    ],
+    "registered name_carrier": [
+      "registered"
+    ],
+    "registered refuse_amendment": [
+      "accepted"
+    ],
+    "registered refuse_invalidation": [
+      "registered"
+    ],
+    "registered reject": [
+      "rejected"
+    ],
+    "registered request_amendment": [
+      "registered"
+    ],
+    "registered request_invalidation": [
+      "registered"
+    ],
+    "rejected attach": [
+      "rejected"
+    ],
+    "rejected name_carrier": [
+      "rejected"
+    ],
+    "rejected reopen": [
+      "lodged",
+      "registered"
+    ],
+    "released accept_amendment": [
+      "released"
+    ],
+    "released attach": [
+      "released"
+    ],
+    "released clear": [
+      "cleared"
+    ],
+    "released correct": [
+      "released"
+    ],
+    "released correct_number": [
+      "released"
+    ],
+    "released invalidate": [
+      "invalidated"
+    ],
+    "released name_carrier": [
+      "released"
+    ],
+    "released refuse_amendment": [
+      "released"
+    ],
+    "released refuse_invalidation": [
+      "released"
+    ],
+    "released reopen": [
+      "accepted"
+    ],
+    "released request_amendment": [
+      "released"
+    ],
+    "released request_invalidation": [
+      "released"
+    ],
+    "under_control attach": [
+      "under_control"
+    ],
+    "under_control control_result": [
       "accepted"
     ],
     "under_control correct_number": [
       "under_control"
     ],
-    "released correct_number": [
-      "released"
-    ],
-    "cleared correct_number": [
-      "cleared"
-    ],
-    "refused correct_number": [
-      "refused"
-    ],
-    "invalidated correct_number": [
+    "under_control invalidate": [
       "invalidated"
     ],
-    "lodged attach": [
-      "lodged"
-    ],
-    "registered attach": [
-      "registered"
-    ],
-    "accepted attach": [
-      "accepted"
-    ],
-    "under_control attach": [
+    "under_control name_carrier": [
       "under_control"
     ],
-    "released attach": [
-      "released"
-    ],
-    "cleared attach": [
-      "cleared"
-    ],
-    "rejected attach": [
-      "rejected"
-    ],
-    "refused attach": [
+    "under_control refuse": [
       "refused"
     ],
-    "invalidated attach": [
-      "invalidated"
+    "under_control refuse_invalidation": [
+      "under_control"
+    ],
+    "under_control request_invalidation": [
+      "under_control"
     ]
   },
   "recognitions": {
@@ -743,25 +743,25 @@ export const DECLARATION_REPLAY = {
     "none refuse_recognition": [
       "refused"
     ],
+    "recognised recognise": [
+      "recognised"
+    ],
     "recognised suspend_recognition": [
       "suspended"
     ],
-    "suspended resume_recognition": [
-      "recognised"
-    ],
     "recognised withdraw_recognition": [
-      "withdrawn"
-    ],
-    "suspended withdraw_recognition": [
       "withdrawn"
     ],
     "refused recognise": [
       "recognised"
     ],
-    "withdrawn recognise": [
+    "suspended resume_recognition": [
       "recognised"
     ],
-    "recognised recognise": [
+    "suspended withdraw_recognition": [
+      "withdrawn"
+    ],
+    "withdrawn recognise": [
       "recognised"
     ]
   },

@@ -9,8 +9,8 @@ from typing import Any
 from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_lot
+from comity._contracts.declaration.import_decisions import assigned_import
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.rules.import_trucks import assigned_import
 
 
 def freed_trucks(before: Declaration, after: Declaration) -> list[str]:

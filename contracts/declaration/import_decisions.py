@@ -6,9 +6,9 @@ The verdict, the queue and the connector build on this. Version 11 of `escort` d
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from enum import StrEnum
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from zlib import crc32
 
 from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
@@ -59,3 +59,13 @@ def may_have_reloaded(record: Declaration, mrn: str, predecessors: Collection[in
     """Return whether a truck may have the goods of one of these others. The only truck of an export has them all."""
     is_only_truck = only_truck(record) == mrn
     return any(is_only_truck or trip_tag(record.ucr, each) in predecessors for each in others)
+
+
+def assigned_import(record: Declaration, payload: Mapping[str, Any]) -> ImportDeclaration | None:
+    """Return the import that an assignment is about."""
+    candidates = [each for each in record.all_imports if each.number == payload["number"]]
+    if "cancellation" in payload or not payload["movements"]:
+        candidates = [each for each in candidates if each.state == CANCELLED]
+    if "cancellation" in payload:
+        candidates = [each for each in candidates if each.since_statement == payload["cancellation"]]
+    return candidates[-1] if candidates else None

@@ -282,6 +282,7 @@ VERSION_11 = replace(
     officer_checks_listed_producers=True,
 )
 _NEWEST_FIRST = (VERSION_11, VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
+NEWEST = _NEWEST_FIRST[0]
 _Item = TypeVar("_Item")
 
 

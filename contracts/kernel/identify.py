@@ -15,12 +15,15 @@ Whether the thing exists is answered by the ledger (`comity find`) and the opera
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, TypeAlias
 
 from comity._contracts.kernel import identifiers
+from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.plates import parse_any_vehicle
+from comity._contracts.kernel.schema import PayloadError, Schema
 from comity._ledger.parsing.codes import LOOK_ALIKES, RUSSIAN_KEYS, is_spreadsheet_number, normalise_code
 
 MAX_TEXT_CHARS = 128
@@ -242,3 +245,30 @@ def _parses(kind: IdentifierKind, text: str) -> bool:
 def _upper(text: str) -> str:
     upper = text.upper()
     return "fleet/" + upper[6:] if upper.startswith("FLEET/") else upper
+
+
+def check_payload(kind: str, schema: Schema | None, payload: Mapping[str, object]) -> None:
+    """Raise PayloadError unless `kind` has a schema, and the payload fits it. The error may suggest an identifier."""
+    if schema is None:
+        raise PayloadError(Outcome.KIND_UNKNOWN, "", f"expected a kind that a contract knows, got {kind}")
+    try:
+        schema.check("", payload)
+    except PayloadError as error:
+        raise _with_suggestion(error) from error.__cause__
+
+
+def _with_suggestion(error: PayloadError) -> PayloadError:
+    """Return the error with a suggested identifier added, if there is one."""
+    if error.identifier is not None:
+        try:
+            require_canonical(*error.identifier)
+        except IdentifierError as told:
+            return PayloadError(error.outcome, error.path, _identifier_detail(told, error.path, error.identifier[1]))
+    return error
+
+
+def _identifier_detail(error: IdentifierError, path: str, text: str) -> str:
+    """Word the error for a message that begins with the field's path."""
+    if error.kind == "vehicle" and "/" not in text:
+        return f"expected a whole plate with its country, such as KZ/123ABC18, or fleet/ID, got {text!r:.60}"
+    return str(error).removeprefix(f"{path}: ")

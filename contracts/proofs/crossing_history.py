@@ -16,20 +16,21 @@ are not checked again; both authorities checked them.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, fields
+from pathlib import Path
 from typing import Any
 
-from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration import record as d
 from comity._contracts.declaration.newest import IMPORT_EVENTS
+from comity._contracts.declaration.payloads import SCHEMAS as DECLARATION_SCHEMAS
 from comity._contracts.escort import record as escort
-from comity._contracts.escort.history.v3.contract import DEADLINES_3 as DEADLINES
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.incidents import SAME as CONSEQUENCE_SAME
+from comity._contracts.kernel.identify import check_payload
 from comity._contracts.kernel.machine import ABSENT, kind_parts
-from comity._contracts.kernel.schema import PayloadError
-from comity._contracts.payloads import validate_payload
+from comity._contracts.kernel.schema import PayloadError, Schema
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement
 
@@ -39,26 +40,36 @@ DECLARATION = "declaration"
 POSITION = "escort.position"
 _CODE = "story_breaks"
 LAST_REPLAYED_VERSION = 3  # of `escort`
+# `make generate` writes these from the contracts, so that a verifier need not load their rules.
+_TABLES = json.loads(Path(__file__).with_name("replay_tables.json").read_bytes())
 
 
-def _transitions(contract: str, machine: int) -> dict[tuple[str, str], tuple[str, ...]]:
-    """Map (state, event) to the possible next states, across all versions of a contract."""
-    rows: dict[tuple[str, str], tuple[str, ...]] = {}
-    for name, version in sorted(CONTRACTS):
-        if name == contract and (name != ESCORT or version <= LAST_REPLAYED_VERSION):
-            for key, transition in CONTRACTS[name, version].machines[machine].transitions.items():
-                rows[key] = tuple(dict.fromkeys((*rows.get(key, ()), *transition.to)))
-    return rows
+def _transitions(name: str) -> dict[tuple[str, str], tuple[str, ...]]:
+    """Map (state, event) to the possible next states, across the versions of a contract that are replayed."""
+    return {(state, event): tuple(to) for event, rows in _TABLES[name].items() for state, to in rows.items()}
+
+
+def newest_schema(kind: str) -> Schema | None:
+    """Return the schema of a statement about a movement or a declaration. It accepts all that earlier versions do."""
+    contract, event = kind_parts(kind)
+    if contract == ESCORT:
+        # A movement with a timeline is not replayed, so most certificates never need these.
+        from comity._contracts.escort.payloads.events import schemas
+        from comity._contracts.escort.versions import NEWEST
+
+        return schemas(NEWEST).get(event)
+    return DECLARATION_SCHEMAS.get(event) if contract == DECLARATION else None
 
 
 ENDED = (d.REJECTED, d.REFUSED, d.INVALIDATED, d.CLEARED)
-_MOVEMENT = _transitions(ESCORT, 0)
+_MOVEMENT = _transitions("movement")
+DEADLINES: dict[str, str] = _TABLES["deadlines"]
 # Reports rather than decisions: they count as a decision that can be undone only if they change the state.
 REPORT_EVENTS = ("control", "seen", "incident", "reach_border", "resolve", "give_up")
 # These cannot be undone; a mistake is corrected by sending the event again.
 IRREVERSIBLE_EVENTS = ("plan", "load", "seal", "reach_border")
-STATUS = _transitions(DECLARATION, 0)
-RECOGNITION = _transitions(DECLARATION, 1)
+STATUS = _transitions("status")
+RECOGNITION = _transitions("recognition")
 
 
 @dataclass(frozen=True, slots=True)
@@ -224,7 +235,7 @@ class CrossingHistory:
 
     def _admit(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> HistoryEvent:
         try:
-            validate_payload(statement.kind, statement.payload)  # type: ignore[arg-type]
+            check_payload(statement.kind, newest_schema(statement.kind), statement.payload)  # type: ignore[arg-type]
         except PayloadError as error:
             raise Untrue(_CODE, f"entry {index}, {statement.kind}: {error}") from error
         if statement.id in self._ids:
@@ -264,8 +275,7 @@ class CrossingHistory:
 
     def states_now(self) -> tuple[str, ...]:
         """Return the possible current states: the one after the last statement, and the one after its time limit."""
-        rule = DEADLINES.get(self.state)
-        return (self.state,) if rule is None else (self.state, rule.to)
+        return (self.state, DEADLINES[self.state]) if self.state in DEADLINES else (self.state,)
 
     def carried(self) -> dict[str, DeclarationHistory]:
         """Return the plan's declarations whose statements were replayed, in the plan's order."""
@@ -281,10 +291,10 @@ class CrossingHistory:
     def _move(self, told: HistoryEvent, event: str) -> HistoryEvent:
         lapsed = ""
         if (self.state, event) not in _MOVEMENT:
-            rule = DEADLINES.get(self.state)
-            if rule is None or (rule.to, event) not in _MOVEMENT:
+            lapsed = DEADLINES.get(self.state, "")
+            if (lapsed, event) not in _MOVEMENT:
                 raise _does_not_follow(told, f"movement {self.mrn} is {_format_state(self.state)}")
-            self.came_from, self.state, lapsed = self.state, rule.to, rule.to
+            self.came_from, self.state = self.state, lapsed
         told = _with(told, lapsed=lapsed)
         if event == "undo":
             return self._undone(told)

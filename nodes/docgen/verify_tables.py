@@ -1,10 +1,10 @@
-"""Generates the JavaScript module that gives the browser verifier the contracts' tables."""
+"""Generates the contracts' tables for both verifiers: a JavaScript module for the browser's, and JSON for Python's."""
 
 from __future__ import annotations
 
 import json
 from dataclasses import fields
-from typing import Any
+from typing import Any, cast
 
 from comity._api.documents.certificates.field_text import FIRST_MEMBERS, TERM_MEMBERS
 from comity._api.documents.certificates.translations import EVENTS
@@ -25,7 +25,6 @@ from comity._contracts.declaration.procedure_marks import (
 )
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.alarms import ALARM_PREFIX
-from comity._contracts.escort.history.v3.contract import DEADLINES_3 as DEADLINES
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
 from comity._contracts.escort.record import BROKEN, OPENED, progress_names
@@ -49,6 +48,7 @@ from comity._contracts.escort.timeline import (
     Supplement,
     Timeline,
 )
+from comity._contracts.kernel.machine import Deadlines
 from comity._contracts.kernel.note_roles import LIFTING_SHA256
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity._contracts.kernel.parameters import PARAMETERS
@@ -57,13 +57,12 @@ from comity._contracts.official_documents.standing import CHANGES_KEPT
 from comity._contracts.official_documents.write_offs import FINISHED_KEPT
 from comity._contracts.proofs import record_shapes
 from comity._contracts.proofs.crossing_history import (
+    DECLARATION,
     ENDED,
     ESCORT,
     IRREVERSIBLE_EVENTS,
     LAST_REPLAYED_VERSION,
-    RECOGNITION,
     REPORT_EVENTS,
-    STATUS,
 )
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.legs import Tolerance
@@ -78,27 +77,48 @@ _HEAD = """\
 """
 
 
-def _rows() -> dict[str, list[str]]:
-    """Map each `state event` to its possible target states, across the escort versions that are replayed."""
-    rows: dict[str, list[str]] = {}
-    for (name, version), contract in sorted(CONTRACTS.items()):
-        if name == ESCORT and version <= LAST_REPLAYED_VERSION:
-            for (state, event), transition in contract.machines[0].transitions.items():
-                rows[f"{state} {event}"] = list(dict.fromkeys((*rows.get(f"{state} {event}", ()), *transition.to)))
+def _rows(name: str, machine: int) -> dict[tuple[str, str], list[str]]:
+    """Map each state and event to its possible targets, across the versions of a contract that are replayed."""
+    rows: dict[tuple[str, str], list[str]] = {}
+    for other, version in sorted(CONTRACTS):
+        if other == name and (name != ESCORT or version <= LAST_REPLAYED_VERSION):
+            for key, transition in CONTRACTS[name, version].machines[machine].transitions.items():
+                rows[key] = list(dict.fromkeys((*rows.get(key, ()), *transition.to)))
     return dict(sorted(rows.items()))
+
+
+def _deadlines() -> dict[str, str]:
+    deadlines = cast(Deadlines, CONTRACTS[ESCORT, LAST_REPLAYED_VERSION].deadlines)
+    return {state: rule.to for state, rule in deadlines.rules.items()}
+
+
+def replay_tables_json() -> str:
+    """Return the tables by which `contracts.proofs.crossing_history` replays statements, with a line for each event."""
+    parts = [f'"deadlines": {json.dumps(_deadlines())}']
+    for name, rows in (
+        ("movement", _rows(ESCORT, 0)),
+        ("status", _rows(DECLARATION, 0)),
+        ("recognition", _rows(DECLARATION, 1)),
+    ):
+        events: dict[str, dict[str, list[str]]] = {}
+        for (state, event), to in rows.items():
+            events.setdefault(event, {})[state] = to
+        lines = ",\n".join(f'  "{event}": {json.dumps(targets)}' for event, targets in sorted(events.items()))
+        parts.append(f'"{name}": {{\n{lines}\n}}')
+    return "{" + ",\n".join(parts) + "}\n"
 
 
 def tables_js() -> str:
     """Return the source of the JavaScript module."""
     tables: dict[str, Any] = {
-        "ROWS": _rows(),
+        "ROWS": {" ".join(key): to for key, to in _rows(ESCORT, 0).items()},
         "DECLARATION_REPLAY": {
-            "statuses": {" ".join(key): list(to) for key, to in STATUS.items()},
-            "recognitions": {" ".join(key): list(to) for key, to in RECOGNITION.items()},
+            "statuses": {" ".join(key): to for key, to in _rows(DECLARATION, 0).items()},
+            "recognitions": {" ".join(key): to for key, to in _rows(DECLARATION, 1).items()},
             "ended": list(ENDED),
             "imports": list(IMPORT_EVENTS),
         },
-        "DEADLINES": {state: rule.to for state, rule in DEADLINES.items()},
+        "DEADLINES": _deadlines(),
         "INCIDENT_CONSEQUENCES": {code: incident.consequence for code, incident in INCIDENTS.items()},
         "VEHICLE_CHANGES": [code for code, incident in INCIDENTS.items() if incident.changes_vehicle],
         "SEAL_BECOMES": {

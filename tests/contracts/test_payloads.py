@@ -8,16 +8,10 @@ from unittest.mock import Mock
 import pytest
 
 from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.identify import _identifier_detail
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
-from comity._contracts.payloads import (
-    SCHEMAS,
-    _identifier_detail,
-    _NewestSchemas,
-    validate_payload,
-    validate_signable,
-    validate_subject,
-)
+from comity._contracts.payloads import SCHEMAS, _NewestSchemas, validate_payload, validate_signable, validate_subject
 from tests.contracts.payloads_support import GOOD
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s

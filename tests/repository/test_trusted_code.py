@@ -24,7 +24,7 @@ def trusted():
 
 
 def test_the_fence_names_every_contract_that_the_catalogue_loads_by_name():
-    modules = {f"comity._contracts.{each.partition(':')[0]}" for each in _DEFINITIONS.values() if isinstance(each, str)}
+    modules = {f"comity._contracts.{each.partition(':')[0]}" for each in _DEFINITIONS.values()}
     assert {module for module in modules if not is_within(module, DECIDING["source_modules"])} == set()
 
 
@@ -41,7 +41,7 @@ def test_every_trusted_file_is_in_the_mutation_search_and_in_a_row_of_the_table(
 
 
 def test_the_threat_model_has_the_rows_that_the_command_prints(trusted):
-    """The sizes are those of the commit that the page names, so they are not compared."""
+    """The sizes are those of the time that the page names, so they are not compared."""
     page = (ROOT / "docs/explanations/threat-model.md").read_text(encoding="utf-8")
     section = page.partition("## The trusted code")[2].partition("\n## ")[0]
     shown = [line.split("|")[1] for line in section.splitlines() if line.startswith("|")]

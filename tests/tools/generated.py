@@ -110,9 +110,13 @@ def _http_reference() -> dict[str, bytes]:
 
 def _verify_page_tables() -> dict[str, bytes]:
     from comity._api.messages import javascript_module
-    from comity._nodes.docgen.verify_tables import tables_js
+    from comity._nodes.docgen.verify_tables import replay_tables_json, tables_js
 
-    return {"api/verify/tables.js": tables_js().encode(), "api/verify/words.js": javascript_module("verify")}
+    return {
+        "api/verify/tables.js": tables_js().encode(),
+        "api/verify/words.js": javascript_module("verify"),
+        "contracts/proofs/replay_tables.json": replay_tables_json().encode(),
+    }
 
 
 def _limits() -> dict[str, bytes]:

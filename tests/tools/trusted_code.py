@@ -1,7 +1,7 @@
-"""Prints the size of the code that a validator and a verifier must trust, as the threat model shows it.
+"""Prints the size of the code that a validator, an audit and the check of a file trust, as the threat model shows it.
 
-The trusted code is what the modules named here import, directly or not. The code that decides has one definition:
-the `lint-imports` contract `deciding` in pyproject.toml.
+The trusted code is what the modules named here import, directly or not. The code that decides and the code that
+verifies have one definition each: the `lint-imports` contracts `deciding` and `verifying` in pyproject.toml.
 """
 
 import argparse
@@ -16,12 +16,15 @@ from tests.support.paths import ROOT
 from tests.tools.mutation.areas import area_by_file
 
 _SETTINGS = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
-DECIDING = next(each for each in _SETTINGS["tool"]["importlinter"]["contracts"] if each.get("id") == "deciding")
+_IMPORT_RULES = {each.get("id"): each for each in _SETTINGS["tool"]["importlinter"]["contracts"]}
+DECIDING, VERIFYING = _IMPORT_RULES["deciding"], _IMPORT_RULES["verifying"]
 
 # A validator also trusts the code that authenticates its peers, drops their messages and supplies the safety checks.
 _VALIDATOR = [f"comity._nodes.validator.{part}" for part in ("transport", "peer_messages", "components")]
 # An audit executes every contract again.
-_VERIFIER = ["comity.verify", *(each for each in DECIDING["source_modules"] if each.startswith("comity._contracts"))]
+_AUDIT = ["comity.verify", *(each for each in DECIDING["source_modules"] if each.startswith("comity._contracts"))]
+# The check of a certificate, a pass or a proof executes nothing. These put its result into words.
+_ANSWER = ["comity._api.client.answer", "comity._api.documents.assessment_text"]
 # Settings, texts, metrics, generated messages and the plumbing of a process check no statement or proof.
 _NOT_COUNTED = [
     "comity._api.gateway",
@@ -96,7 +99,8 @@ def trusted_files():
     """Return the files that each program trusts."""
     return {
         "validator": _imported_files([*DECIDING["source_modules"], *_VALIDATOR], [*_NOT_COUNTED, *_NOT_DECIDING]),
-        "verifier": _imported_files(_VERIFIER, _NOT_COUNTED),
+        "audit": _imported_files(_AUDIT, _NOT_COUNTED),
+        "verifier": _imported_files([*VERIFYING["source_modules"], *_ANSWER], _NOT_COUNTED),
     }
 
 

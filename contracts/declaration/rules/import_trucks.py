@@ -34,29 +34,20 @@ asked](docs/reference/verdicts.md#imports).
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, cast
+from typing import cast
 
 from comity._contracts.declaration.additions import (
     CANCELLED,
     ImportDeclaration,
 )
+from comity._contracts.declaration.import_decisions import assigned_import
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.rules.imports import misnumbered, record_limits
 from comity._contracts.declaration.rules.movements import Carries
 from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
-
-
-def assigned_import(record: Declaration, payload: Mapping[str, Any]) -> ImportDeclaration | None:
-    """Return the import that an assignment is about."""
-    candidates = [each for each in record.all_imports if each.number == payload["number"]]
-    if "cancellation" in payload or not payload["movements"]:
-        candidates = [each for each in candidates if each.state == CANCELLED]
-    if "cancellation" in payload:
-        candidates = [each for each in candidates if each.since_statement == payload["cancellation"]]
-    return candidates[-1] if candidates else None
 
 
 def _after_assignment(ctx: Context) -> tuple[ImportDeclaration, ...]:

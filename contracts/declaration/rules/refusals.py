@@ -28,13 +28,12 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import cast
 
-from comity._contracts.declaration import open_refusals
+from comity._contracts.declaration import import_decisions, open_refusals
 from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.export_trucks import only_truck
 from comity._contracts.declaration.procedure_marks import REFUSING_REASON_CODES
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.rules import import_trucks as v5
 from comity._contracts.declaration.rules import imports as v3
 from comity._contracts.declaration.rules.movements import Carries
 from comity._contracts.declaration.rules.procedures import refusal_is_not_approved
@@ -72,7 +71,7 @@ def recording_refusal(has_crossed: Callable[[Context, str], bool]) -> FollowUp:
 
 def restore_receipt(ctx: Context, after: Declaration) -> Declaration:
     """Give a refusal its own receipt back once it has a list, or certificates would call it a destruction or return."""
-    target = cast(ImportDeclaration, v5.assigned_import(after, ctx.payload))
+    target = cast(ImportDeclaration, import_decisions.assigned_import(after, ctx.payload))
     return _with_import(after, target, open_refusals.close_refusal(ctx.working, target))
 
 
@@ -85,7 +84,7 @@ def system_keeps_approved_refusal(ctx: Context) -> Outcome | None:
 
 def _dropped_trucks(ctx: Context) -> list[str]:
     """Return the trucks that leave a refusal's list, even if another refusal names them: that one may end first."""
-    target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
+    target = cast(ImportDeclaration, import_decisions.assigned_import(ctx.record, ctx.payload))
     if not open_refusals.may_refuse(target):
         return []
     return sorted(set(target.movements or ()).difference(ctx.payload["movements"]))
@@ -94,7 +93,7 @@ def _dropped_trucks(ctx: Context) -> list[str]:
 @refuses(Outcome.DECLARATION_OFFICER_NEEDED)
 def officer_replaces_lost_list(ctx: Context) -> Outcome | None:
     """If a refusal of the export has ever lost its list, only an officer gives a list to a refusal that has none."""
-    target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
+    target = cast(ImportDeclaration, import_decisions.assigned_import(ctx.record, ctx.payload))
     awaits_list = target.movements is None and open_refusals.may_refuse(target)
     if OFFICER in ctx.issuer.roles or not awaits_list or not open_refusals.has_lost_list(ctx.working, ctx.record.ucr):
         return None
@@ -122,7 +121,7 @@ def empty_list_guard(carries: Carries) -> Guard:
     @refuses(Outcome.FREED_TRUCKS_DIFFER)
     def system_ends_refusal_expressly(ctx: Context) -> Outcome | None:
         """A system that gives an empty list to a refusal without one names a truck of this export in `frees`."""
-        target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
+        target = cast(ImportDeclaration, import_decisions.assigned_import(ctx.record, ctx.payload))
         if SYSTEM not in ctx.issuer.roles or ctx.payload["movements"] or target.movements is not None:
             return None
         if not marks.is_return(target) and not open_refusals.is_open_refusal(ctx.working, target):

@@ -13,8 +13,8 @@ from comity._api.gateway.records.verdicts import TripVerdict
 from comity._api.gateway.routes.records.verdicts import verdicts_of
 from comity._contracts.declaration.freed_trucks import freed_trucks
 from comity._contracts.declaration.import_coverage import is_import_statement
+from comity._contracts.declaration.import_decisions import assigned_import
 from comity._contracts.declaration.record import Declaration, declaration_key
-from comity._contracts.declaration.rules.import_trucks import assigned_import
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import REFUSED, decode_movement, movement_key
 from comity._ledger.statement import Statement
