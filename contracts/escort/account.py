@@ -30,7 +30,8 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import Movement, Plan
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record_parts import Plan
 from comity._contracts.escort.timeline import (
     ABOARD,
     DELIVERED,

@@ -1,18 +1,13 @@
 """The one place for everything that a movement's record gains from version 7 of `escort` on.
 
-It is stored as a map by field name, without the fields that have their defaults. A reader skips the names that it does
-not know, so a later version can add a field without stopping the lanes of this release. As in the timeline, no field
-holds a boolean.
+It is stored by field name (`contracts.escort.encoding`), so a later version can add a field without stopping the lanes
+of this release. No field holds a boolean.
 """
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple
 
-from comity._ledger.cbor import decode, encode
-
-# It makes the encoding longer than a statement's id, among which it is stored.
-TAG = "comity.movement.additions.v1"
 ENTRIES_KEPT = 32  # in each list
 IN_SHARE, NOT_ROUTINE = "officers_share", "not_routine"  # the causes of a referral
 ATTESTED, UNATTESTED, RECORDED, STATED = "attested", "unattested", "recorded", "stated"
@@ -140,6 +135,8 @@ class Additions(NamedTuple):
 
 
 NO_ADDITIONS = Additions()
+
+
 ENTRY_TYPES: dict[str, Any] = {
     "poor_readings": PoorReading,
     "clearances": Clearance,
@@ -153,23 +150,3 @@ ENTRY_TYPES: dict[str, Any] = {
     "container_tares": ContainerTare,
     "weather_gains": WeatherGain,
 }
-
-
-def encode_additions(additions: Additions) -> bytes:
-    fields: dict[Any, Any] = {
-        name: [*map(tuple, value)] if name in ENTRY_TYPES else value
-        for name, value in additions._asdict().items()
-        if value != Additions._field_defaults[name]
-    }
-    return encode([TAG, fields])
-
-
-def decode_additions(raw: bytes) -> Additions:
-    _, stored = cast(Any, decode(raw))
-    fields: dict[str, Any] = {
-        name: tuple(map(ENTRY_TYPES[name]._make, value)) if name in ENTRY_TYPES else value
-        for name, value in stored.items()
-        if name in Additions._fields
-    }
-    fields |= {name: tuple(value) for name, value in fields.items() if isinstance(value, list)}
-    return Additions(**fields)

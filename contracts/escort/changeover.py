@@ -10,7 +10,8 @@ from collections.abc import Iterator
 
 from comity._contracts.escort import record as states
 from comity._contracts.escort import reservations
-from comity._contracts.escort.record import Movement, Reading
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record_parts import GateReading
 from comity._contracts.escort.timeline import (
     ABOARD,
     DELIVERED,
@@ -76,10 +77,10 @@ def _derive_timeline(record: Movement) -> Timeline:
 
 
 def _lots(record: Movement) -> Iterator[Lot]:
-    places = {each[0]: DELIVERED if each[2] == states.UNLOADED else TAKEN_OFF for each in record.extension.parted}
+    places = {each.ucr: DELIVERED if each.how == states.UNLOADED else TAKEN_OFF for each in record.extension.parted}
     for ucr, status, mass_g in reservations.counted_goods(record):
         place = places.get(ucr, ABOARD)
-        if any(ucr == each[0] and each[3] for each in record.extension.found):
+        if any(ucr == each.ucr and each.missing for each in record.extension.found):
             place = MISSING
         elif status == reservations.GONE and (place == TAKEN_OFF or record.extension.not_back):
             place = DELIVERED
@@ -104,7 +105,7 @@ def _derive_mass(record: Movement, timeline: Timeline) -> None:
         timeline.measures = (Measure(GRAMS, mass_g - tare_g, mass_g - tare_g, 0),)
 
 
-def _dispute_findings(record: Movement, reading: Reading, timeline: Timeline) -> Iterator[Finding]:
+def _dispute_findings(record: Movement, reading: GateReading, timeline: Timeline) -> Iterator[Finding]:
     """Turn the differences of an open dispute into findings of the receiving side."""
     stamp = (None, record.plan.destination, reading.by, reading.statement, reading.time_ms, reading.time_ms)
     tare_g = record.extension.tare_g or timeline.assumed_tare_g or 0

@@ -144,7 +144,7 @@ def update_reservations(working: WorkingSet, before: Movement, after: Movement) 
         return  # no goods are reserved before the start
     same_load = same_load and before.loaded_mass_g == after.loaded_mass_g
     same_load = same_load and (
-        before.particulars is after.particulars
+        before.stored_extension is after.stored_extension
         or _reservation_fields(before.extension) == _reservation_fields(after.extension)
     )
     if same_load and before.state in _JOURNEY and after.state in _JOURNEY:
@@ -198,7 +198,7 @@ def counted_goods(record: Movement) -> Iterator[tuple[str, int, int]]:
 
 def _masses(record: Movement) -> dict[str, int]:
     """Return the mass allocated to each declaration, including those no longer on the movement."""
-    return {**{ucr: mass_g for ucr, _, _, _, mass_g in record.extension.parted}, **dict(shares_of(record))}
+    return {**{each.ucr: each.mass_g for each in record.extension.parted}, **dict(shares_of(record))}
 
 
 def _mass_of(record: Movement) -> int:
@@ -211,7 +211,7 @@ def _mass_of(record: Movement) -> int:
 
 def _status_for(record: Movement, ucr: str, movement: int) -> int:
     """Return the reservation status for one declaration, given the status of the whole `movement`."""
-    if any(ucr == missing and not_there for missing, _, _, not_there in record.extension.found):
+    if any(each.ucr == ucr and each.missing for each in record.extension.found):
         return FREE
     if any(ucr == on for on, _ in record.plan.declarations):
         all_back = record.extension.not_back and all(ucr != missing for missing, _ in record.extension.shares)
@@ -219,9 +219,9 @@ def _status_for(record: Movement, ucr: str, movement: int) -> int:
     # Taken off or unloaded on the way: the goods stayed on the side that had custody.
     handover_ms = record.custody.since_ms if record.custody.authority == record.plan.destination else None
     if record.extension.handed_over is not None:  # the remaining goods were sent back
-        handover_ms = record.extension.handed_over[2]
-    for parted, _, how, since_ms, _ in record.extension.parted:
-        if ucr == parted and handover_ms is not None and (how == UNLOADED or since_ms > handover_ms):
+        handover_ms = record.extension.handed_over.since_ms
+    for parted in record.extension.parted:
+        if ucr == parted.ucr and handover_ms is not None and (parted.how == UNLOADED or parted.time_ms > handover_ms):
             return GONE
     return FREE
 

@@ -3,23 +3,18 @@
 Phase, custody and flags are stored independently. The released `state` is derived from them (`released_state`). The
 lists hold what was seen and decided. Each entry has two times: when it happened, and when the ledger recorded it.
 
-The encoding is an array of the fields in class order, with each entry as an array of its own fields. Stored records
-have fixed those lengths, so new fields go into the `Additions`, which are stored apart. No field
-holds a boolean, because the encodings are cached and `True == 1`.
+Stored records have fixed the fields of these classes, so a new one goes into the `Additions`.
 """
 
 from __future__ import annotations
 
-import struct
 from dataclasses import dataclass, field, fields
-from functools import lru_cache
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
-from comity._contracts.escort.additions import NO_ADDITIONS, Additions, decode_additions, encode_additions
+from comity._contracts.escort.additions import NO_ADDITIONS, Additions
 from comity._contracts.escort.finding_kinds import FINDING_ROWS
 from comity._contracts.kernel.notes import Note
-from comity._ledger.cbor import decode, encode, encode_sequence, head
 
 # Units that are measured rather than counted. A count has no tolerance.
 MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "BLL"))
@@ -30,7 +25,6 @@ MAX_STEPS_KEPT = 128
 MAX_READINGS_KEPT = 64
 MAX_DECISIONS_KEPT = 24  # amendments, and rulings
 MAX_KEPT_TEXT_BYTES = 300
-ENCODING_CACHE_SIZE = 4096
 
 # Phases.
 PLANNED = "planned"
@@ -281,12 +275,11 @@ class Supplement(NamedTuple):
 
 NO_SUPPLEMENT = Supplement()
 FIELDS_OF_VERSION_5 = Supplement._fields.index("gained_g")
-_STATEMENT_ID_BYTES = 32
 
 
 @dataclass(slots=True)
 class Timeline:
-    """The timeline of one movement. A statement changes a `copy`, and nothing changes after `freeze`."""
+    """The timeline of one movement. A statement changes a `copy`, and nothing changes after it is encoded."""
 
     phase: str
     milestone: str
@@ -329,21 +322,6 @@ class Timeline:
     def copy(self) -> Timeline:
         return Timeline(*_values(self), supplement=self.supplement)
 
-    def freeze(self, earlier: Timeline | None = None) -> Timeline:
-        """Cache the encoding. Entries that an earlier timeline has encoded are not encoded again."""
-        if earlier is None or not earlier.encoded:
-            lists = [_encode_list(entries, (), b"") if entries else _LIST_HEADS[0] for entries in _lists(self)]
-        else:
-            lists = [
-                raw if entries is old else _encode_list(entries, old, raw)
-                for entries, old, raw in zip(_lists(self), _lists(earlier), earlier.encoded_lists, strict=True)
-            ]
-        before, after = _encode_settings(_settings(self))
-        undo = _NULL if self.undo is None else encode(tuple(self.undo))
-        self.encoded_lists = tuple(lists)
-        self.encoded = b"".join((_START, before, head(0, self.moved_ms), after, undo, *lists))
-        return self
-
     def open_findings(self) -> tuple[Finding, ...]:
         return self.findings and tuple(each for each in self.findings if not each.verdict)
 
@@ -379,101 +357,7 @@ LIST_TYPES: dict[str, Any] = {
     "notes": Note,
 }
 NAMES = tuple(each.name for each in fields(Timeline) if each.compare and each.name != "supplement")
-_SCALAR_COUNT = NAMES.index("undo")
 _values = attrgetter(*NAMES)
-_settings = attrgetter(*(name for name in NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
-_lists = attrgetter(*LIST_TYPES)
-_START = head(4, len(NAMES))
-_NULL = encode(None)
-_STEP_END = struct.Struct(">2s32sBQBQB")
-_LIST_HEADS = tuple(head(4, length) for length in range(256))
-
-
-@lru_cache(ENCODING_CACHE_SIZE)
-def _encode_settings(values: tuple[Any, ...]) -> tuple[bytes, bytes]:
-    """Encode the fields before and after `moved_ms`. Most movements have the same values."""
-    return encode_sequence(values[:2]), encode_sequence(values[2:])
-
-
-@lru_cache(ENCODING_CACHE_SIZE)
-def encode_supplement(supplement: Supplement) -> bytes | None:
-    """Return the encoding, or None for a supplement that has its defaults.
-
-    The stored form keeps the lengths that a supplement and a removal had under version 5. What version 6 adds, if
-    there is any, is one array at the end of `list_rulings`. A fate that version 5 lacks stands in that array too, and
-    its own place says `destroyed`. The additions come before that array, as a byte string.
-    """
-    if supplement == NO_SUPPLEMENT:
-        return None
-    first, removed, list_rulings = supplement[:4], supplement.removed, supplement.list_rulings
-    added: list[Any] = [] if supplement.additions == NO_ADDITIONS else [encode_additions(supplement.additions)]
-    if supplement.needs_version_6():
-        parts = ([*map(tuple, supplement.items)], [*map(tuple, supplement.undeclared)])
-        details = [(each.fate, each.undeclared, each.hs) for each in removed]
-        added += [(supplement.gained_g, *parts, supplement.keeps_documents, details)]
-    rows = [(*each[:3], DELIVERED if each.fate == DELIVERED else DESTROYED, each.abroad) for each in removed]
-    return encode((*first, rows, (*list_rulings, *added)))
-
-
-@lru_cache(ENCODING_CACHE_SIZE)
-def _encode_step_start(words: tuple[str, ...]) -> bytes:
-    return head(4, len(Step._fields)) + encode_sequence(words)
-
-
-def _encode_entry(entry: Any) -> bytes:
-    """Encode an entry. The usual step, with a statement and two times of eight bytes, takes a shorter way."""
-    if type(entry) is Step and entry.statement and not entry.void and min(entry[5:7]) >> 32:
-        return _encode_step_start(entry[:4]) + _STEP_END.pack(b"\x58\x20", entry[4], 27, entry[5], 27, entry[6], 0)
-    return encode(tuple(entry))
-
-
-def _encode_list(entries: tuple[Any, ...], old: tuple[Any, ...], old_encoded: bytes) -> bytes:
-    kept = len(old)
-    if not kept or entries[:kept] != old:
-        return _LIST_HEADS[len(entries)] + b"".join(map(_encode_entry, entries))
-    new = b"".join(map(_encode_entry, entries[kept:]))
-    return _LIST_HEADS[len(entries)] + old_encoded[len(_LIST_HEADS[kept]) :] + new
-
-
-def _as_tuples(value: Any) -> Any:
-    return tuple(map(_as_tuples, value)) if isinstance(value, list) else value
-
-
-def _decode_supplement(raw: bytes) -> Supplement:
-    load_number, load_changed_ms, request, stowage, removed, list_rulings = _as_tuples(decode(raw))
-    gained_g, items, undeclared, keeps_documents = 0, (), (), 0
-    details = [(fate, "", "") for _, _, _, fate, _ in removed]
-    if list_rulings and isinstance(list_rulings[-1], tuple):
-        list_rulings, (gained_g, items, undeclared, keeps_documents, details) = list_rulings[:-1], list_rulings[-1]
-    additions = NO_ADDITIONS
-    if list_rulings and len(list_rulings[-1]) > _STATEMENT_ID_BYTES:
-        list_rulings, additions = list_rulings[:-1], decode_additions(list_rulings[-1])
-    return Supplement(
-        load_number=load_number,
-        load_changed_ms=load_changed_ms,
-        request=request,
-        stowage=stowage,
-        removed=tuple(
-            Removal(ucr, container, mass_g, fate, abroad, *codes)
-            for (ucr, container, mass_g, _, abroad), (fate, *codes) in zip(removed, details, strict=True)
-        ),
-        list_rulings=list_rulings,
-        gained_g=gained_g,
-        items=tuple(map(Part._make, items)),
-        undeclared=tuple(map(Part._make, undeclared)),
-        keeps_documents=keeps_documents,
-        additions=additions,
-    )
-
-
-def decode_timeline(values: list[Any], encoded_supplement: bytes | None = None) -> Timeline:
-    """Build a timeline from its decoded CBOR array and its supplement."""
-    values = list(map(_as_tuples, values))
-    supplement = NO_SUPPLEMENT if encoded_supplement is None else _decode_supplement(encoded_supplement)
-    undo, *lists = values[_SCALAR_COUNT:]
-    entries = [tuple(kind(*each) for each in found) for kind, found in zip(LIST_TYPES.values(), lists, strict=True)]
-    arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]
-    return Timeline(*arguments, supplement=supplement).freeze()
 
 
 _Entry = TypeVar("_Entry")

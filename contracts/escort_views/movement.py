@@ -8,7 +8,8 @@ from comity._contracts.escort.account import account_of, balance_of
 from comity._contracts.escort.additions import UNATTESTED
 from comity._contracts.escort.alarms import alarm_state_of
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import Movement, Reading
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record_parts import GateReading
 from comity._contracts.escort_views.timeline import timeline_view
 from comity._contracts.kernel.plain_view import hex_view
 from comity._contracts.verdict.movement import MovementSummary, added_up, summarise
@@ -23,7 +24,7 @@ from comity._contracts.view_types.movement import (
 )
 
 
-def _reading_view(reading: Reading | None) -> HandoverReadingView | None:
+def _reading_view(reading: GateReading | None) -> HandoverReadingView | None:
     if reading is None:
         return None
     return {
@@ -203,7 +204,7 @@ def _particulars_view(record: Movement) -> ParticularsView:
             for by, time_ms, statement in extension.sightings
         ],
         "gates": list(extension.gates),
-        "taken_back": None if extension.taken_back is None else _reading_view(Reading(*extension.taken_back)),
+        "taken_back": None if extension.taken_back is None else _reading_view(extension.taken_back),
         "containers_left": list(extension.containers_left),
         "onward": None if onward is None else {"country": onward[0], "number": onward[1]},
         "former_posts": [{"exit_post": out, "entry_post": into} for out, into in extension.former_posts],

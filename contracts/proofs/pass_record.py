@@ -13,8 +13,8 @@ from typing import Any, NamedTuple, cast
 
 from comity._contracts.escort import record as states
 from comity._contracts.escort.additions import Additions, Clearance, PoorReading, VehicleChange
-from comity._contracts.escort.record import Custody, Movement, Plan, Seal, movement_key, seal_key
-from comity._contracts.escort.record_extension import MovementExtension
+from comity._contracts.escort.record import Movement, movement_key, seal_key
+from comity._contracts.escort.record_parts import Custody, MovementExtension, Plan, Seal
 from comity._contracts.escort.rules.claims import plate_key
 from comity._contracts.escort.rules.commit import record_steps
 from comity._contracts.escort.rules.containers import settled_containers_g
@@ -117,7 +117,7 @@ def record_of(facts: PassFacts) -> Movement:
         truck="",
         vehicle=facts.vehicle,
         seals=_seals(facts.seals),
-        particulars=MovementExtension(
+        stored_extension=MovementExtension(
             empty=not facts.declarations, tare_g=baseline.tare_g, containers_g=baseline.containers_g
         ),
         timeline=_timeline(facts, baseline),

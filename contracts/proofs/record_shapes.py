@@ -22,9 +22,9 @@ from comity._contracts.declaration import record as declaration
 from comity._contracts.declaration.consignment_record import Consignment
 from comity._contracts.document.payloads import DESCRIPTIVE_FIELDS
 from comity._contracts.escort import additions as escort_additions
-from comity._contracts.escort import record as escort
-from comity._contracts.escort import timeline
-from comity._contracts.escort.record_extension import MovementExtension
+from comity._contracts.escort import encoding, record_parts, timeline
+from comity._contracts.escort.encoding import PROGRESS_NAMES
+from comity._contracts.escort.record_parts import MovementExtension
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.schema import SHA256_BYTES, Schema, Type
 from comity._contracts.official_documents.record import OfficialDocument
@@ -98,7 +98,7 @@ _OF_VERSION_6 = _array(
     undeclared=_records(timeline.Part),
     details={"each": {"length": 3}},
 )
-# `timeline.encode_supplement` explains what else the list of rulings holds.
+# `encoding.encode_supplement` explains what else the list of rulings holds.
 _LIST_RULING = {**_OF_VERSION_6, "min_bytes": SHA256_BYTES, "encoded": _array(["tag", "fields"], fields=_ADDITIONS)}
 _SUPPLEMENT = _array(
     stored_names(timeline.Supplement)[: timeline.FIELDS_OF_VERSION_5],
@@ -108,14 +108,14 @@ _SUPPLEMENT = _array(
 _MOVEMENT_PARTS = ["plan", "custody", "seals", "offer", "acceptance", "incidents", "progress", "tracking"]
 _MOVEMENT = _array(
     ["tag", *_MOVEMENT_PARTS, "extension", "timeline"],
-    plan=_record(escort.Plan),
-    custody=_record(escort.Custody),
-    seals=_records(escort.Seal),
-    offer=_record(escort.Reading),
-    acceptance=_record(escort.Reading),
-    incidents=_records(escort.IncidentReport),
-    progress=_array([*escort.progress_names()]),
-    tracking=_array([*escort.TRACKING_NAMES, *escort.V2_NAMES]),
+    plan=_record(record_parts.Plan),
+    custody=_record(record_parts.Custody),
+    seals=_records(record_parts.Seal),
+    offer=_record(record_parts.GateReading),
+    acceptance=_record(record_parts.GateReading),
+    incidents=_records(record_parts.IncidentReport),
+    progress=_array([*PROGRESS_NAMES]),
+    tracking=_array([*encoding.TRACKING_NAMES, *encoding.V2_NAMES]),
     extension=_array(
         ["fields", "supplement"],
         fields={"numbers": len(stored_names(MovementExtension))},

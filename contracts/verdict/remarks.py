@@ -57,9 +57,9 @@ def of_movement(record: Movement) -> list[Remark]:
             found += classified("finding", "reported", seen=text)
     for each in record.incidents:
         found += classified("incident", each.code, each.seal or "", resolved=each.statement in undone)
-    for _, result, _, _, statement in extension.controls:
-        if result and all(finding.statement != statement for finding in findings):
-            found += classified("control", result)
+    for control in extension.controls:
+        if control.result and all(finding.statement != control.statement for finding in findings):
+            found += classified("control", control.result)
     for seal in record.seals:
         if not any(each.stands and each.subject == seal.id for each in found):
             found += classified("seal", seal.state, seal.id)

@@ -25,10 +25,11 @@ from comity._contracts.declaration.procedure_marks import (
 )
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.alarms import ALARM_PREFIX
+from comity._contracts.escort.encoding import PROGRESS_NAMES
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
-from comity._contracts.escort.record import BROKEN, OPENED, progress_names
-from comity._contracts.escort.record_extension import MovementExtension
+from comity._contracts.escort.record import BROKEN, OPENED
+from comity._contracts.escort.record_parts import MovementExtension
 from comity._contracts.escort.special_cases import ENDINGS
 from comity._contracts.escort.timeline import (
     BY_RULE,
@@ -128,7 +129,7 @@ def tables_js() -> str:
         },
         "BESIDE": list(REPORT_EVENTS),
         "FOR_GOOD": list(IRREVERSIBLE_EVENTS),
-        "MOVEMENT_PROGRESS": list(progress_names()),
+        "MOVEMENT_PROGRESS": list(PROGRESS_NAMES),
         "TIMELINE": [each.name for each in fields(Timeline) if each.compare and each.name != "supplement"],
         "TIMELINE_ENTRIES": {
             name: list(kind._fields)

@@ -58,7 +58,7 @@ def test_the_deciding_side_can_undo_and_restore_the_previous_record(
     back = {"statement": wrong, "reason": "wrong line of the list"}
     b.play_refused(ledger, "undo", other, back, "side_not_allowed")
     after = b.play(ledger, (("undo", officer, back, where),))
-    told = ("incidents", "incident_count", "particulars", "before", "journey_ended_ms")
+    told = ("incidents", "incident_count", "stored_extension", "before", "journey_ended_ms")
     assert [
         name for name in after.__slots__ if getattr(before, name) != getattr(after, name) and name not in told
     ] == []

@@ -1,12 +1,13 @@
 """A view shows each optional part of a record that has it."""
 
-from dataclasses import astuple, replace
+from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
 
 from comity._contracts.declaration.views import _content_view, declaration_pending, declaration_view
+from comity._contracts.escort.record_parts import Guarantee, OnwardTransit
 from comity._contracts.escort_views.movement import _undoable, movement_view
 from comity._contracts.proofs.assessment.import_status import import_status
 from comity._contracts.verdict.imports import _of_state
@@ -101,9 +102,9 @@ def test_a_movement_shows_its_deadline_position_and_particulars():
     post = MemoryPost()
     record = post.movement(post.trip(post.declare(), "offered"))
     extension = replace(
-        record.extension, guarantee=("G1", 5, "USD"), onward=("UZ", "7"), taken_back=astuple(record.offer)[:5]
+        record.extension, guarantee=Guarantee("G1", 5, "USD"), onward=OnwardTransit("UZ", "7"), taken_back=record.offer
     )
-    view = movement_view(replace(record, deadline_s=9, position=(1, 2, 3, 4), particulars=extension))
+    view = movement_view(replace(record, deadline_s=9, position=(1, 2, 3, 4), stored_extension=extension))
     assert view["legs"]["deadline_ms"] == 9000
     assert view["position"]["speed_mm_s"] == 4
     assert view["guarantee"]["reference"] == "G1"

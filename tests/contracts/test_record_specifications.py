@@ -12,8 +12,9 @@ import jsonschema
 import pytest
 
 from comity._contracts.catalogue import read_record
-from comity._contracts.escort import additions, record, timeline
-from comity._contracts.escort.record_extension import MovementExtension
+from comity._contracts.escort import additions, record_parts, timeline
+from comity._contracts.escort.encoding import PROGRESS_NAMES
+from comity._contracts.escort.record_parts import MovementExtension
 from comity._contracts.kernel.notes import Note
 from comity._contracts.reference.view_schemas import REFERENCE, VIEW_TYPES, name_of, view_schemas
 from tests.contracts.replay import corpus
@@ -115,8 +116,8 @@ def test_the_cddl_refuses_a_record_with_a_wrong_value_in_any_place():
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("plan", [each.name for each in fields(record.Plan) if each.init]),
-        ("progress", record.progress_names()),
+        ("plan", [each.name for each in fields(record_parts.Plan) if each.init]),
+        ("progress", PROGRESS_NAMES),
         ("timeline", timeline.NAMES),
         ("note", Note._fields),
         *(

@@ -233,7 +233,7 @@ def test_mass_missing_on_return_counts_as_exited_and_differences_are_findings() 
     movement = b.play(ledger, (("send_back", CN, BECAUSE, "sent_back"), ("take_back", GATE, some, "returned")))
     assert movement.findings == ("mass differs by -30000000 g",)
     assert movement.extension.taken_back is not None
-    assert movement.extension.taken_back[:3] == ((), 3 * T, GATE)
+    assert movement.extension.taken_back.fields()[:3] == ((), 3 * T, GATE)
     assert b.goods(ledger) == (0, 1, 30 * T)
     b.play(ledger, (("discharge", KZ, BECAUSE, "discharged"),))
     assert b.goods(ledger) == (0, 1, 30 * T)

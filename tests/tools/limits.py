@@ -137,7 +137,7 @@ INTERNAL = """
     api.gateway.files.legal_holds api.gateway.files.storage.threads api.gateway.files.store api.gateway.records.lists
     api.gateway.reference_check api.gateway.routes.log.events api.gateway.routes.log.log
     api.gateway.routes.network.governance api.gateway.upstream.* api.runtime.* contracts.corridors.plausibility
-    contracts.escort.base.positions contracts.escort.base.records contracts.escort.record_extension
+    contracts.escort.base.positions contracts.escort.base.records contracts.escort.record_parts
     contracts.proofs.assessment.certificate contracts.proofs.file_verifier contracts.queries.audit_figures
     api.gateway.records.trip_filter api.tables.set_aside
     api.gateway.records.scales contracts.queries.figures.carriers contracts.queries.figures.weighings

@@ -93,7 +93,7 @@ def border_is_not_yet_reported(ctx: Context) -> Outcome | None:
     if reported_ms is None:
         return None
     itself = "in_place_of" not in ctx.payload
-    replaced = itself and any(party == each for each, _, _ in record.extension.stood_in)
+    replaced = itself and any(party == each.party for each in record.extension.stood_in)
     return None if replaced else Outcome.BORDER_ALREADY_REPORTED
 
 

@@ -131,5 +131,5 @@ def record_position(ctx: Context) -> Movement:
     if is_implausible_fix(ctx):
         record: Movement = ctx.record
         known = amend_extension(record, odd_fixes=record.extension.odd_fixes + 1)
-        return record.amended(position_count=record.position_count + 1, particulars=known)
+        return record.amended(position_count=record.position_count + 1, stored_extension=known)
     return record_fixes_and_delay(ctx)

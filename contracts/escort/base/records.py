@@ -7,8 +7,16 @@ from typing import Any, cast
 
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.base.guards import destination_of
-from comity._contracts.escort.record import PLANNED, Custody, Movement, Plan
-from comity._contracts.escort.record_extension import EMPTY_EXTENSION, MovementExtension, append_bounded
+from comity._contracts.escort.record import PLANNED, Movement
+from comity._contracts.escort.record_parts import (
+    EMPTY_EXTENSION,
+    Control,
+    Custody,
+    Guarantee,
+    MovementExtension,
+    Plan,
+    append_bounded,
+)
 from comity._contracts.escort.timeline import Timeline
 from comity._contracts.kernel.machine import TERMINAL, Context
 
@@ -37,7 +45,7 @@ def new_record(ctx: Context, timeline: Timeline | None = None) -> Movement:
         planned_ms=ctx.time_ms,
         planned_statement=ctx.statement.id,
     )
-    known = None if _PLAN_EXTENSION_FIELDS.isdisjoint(payload) else _particulars_of_plan(payload)
+    known = None if _PLAN_EXTENSION_FIELDS.isdisjoint(payload) else _extension_of_plan(payload)
     return Movement(
         plan=planned,
         state=PLANNED,
@@ -47,18 +55,20 @@ def new_record(ctx: Context, timeline: Timeline | None = None) -> Movement:
         custody=Custody(planned.departure, planned.carrier, ctx.time_ms, ctx.statement.id),
         truck=payload.get("truck", ""),
         vehicle=payload["vehicle"],
-        particulars=known,
+        stored_extension=known,
         timeline=timeline,
     )
 
 
-def _particulars_of_plan(payload: Mapping[str, Any]) -> MovementExtension | None:
+def _extension_of_plan(payload: Mapping[str, Any]) -> MovementExtension | None:
     guarantee = payload.get("guarantee")
     known = MovementExtension(
         empty=payload.get("empty", False),
         manned=payload.get("manned", False),
         priority=payload.get("priority", ""),
-        guarantee=None if guarantee is None else (guarantee["reference"], guarantee["amount"], guarantee["currency"]),
+        guarantee=None
+        if guarantee is None
+        else Guarantee(guarantee["reference"], guarantee["amount"], guarantee["currency"]),
         tare_g=payload.get("tare_g"),
     )
     return known if known != EMPTY_EXTENSION else None
@@ -82,6 +92,6 @@ def gate_change(ctx: Context) -> dict[str, Any]:
 def record_control(ctx: Context) -> Movement:
     record, payload = cast(Movement, ctx.record), ctx.payload
     result = payload.get("result", "not done")
-    entry = (payload["control"], result, ctx.issuer.id, ctx.time_ms, ctx.statement.id)
+    entry = Control(payload["control"], result, ctx.issuer.id, ctx.time_ms, ctx.statement.id)
     controls, count = append_bounded(record.extension.controls, entry), record.extension.control_count + 1
-    return record.amended(particulars=amend_extension(record, controls=controls, control_count=count))
+    return record.amended(stored_extension=amend_extension(record, controls=controls, control_count=count))

@@ -21,8 +21,7 @@ from typing import Any
 
 from comity._contracts.escort import record as states
 from comity._contracts.escort.base.positions import MAX_FORMER_TRUCKS
-from comity._contracts.escort.record import Seal
-from comity._contracts.escort.record_extension import append_bounded
+from comity._contracts.escort.record_parts import PartedGoods, Seal, append_bounded
 from comity._contracts.escort.rules.answers import close_findings, close_unknown_tare, confirm_own_findings
 from comity._contracts.escort.rules.draft import MovementDraft, Terms
 from comity._contracts.escort.rules.kinds import StepKind
@@ -253,8 +252,8 @@ def restate_declarations(draft: MovementDraft, ucrs: Sequence[str], how: str = "
     lots = {lot.ucr: lot._replace(place=place) if lot in leaving else lot for lot in timeline.lots}
     lots.update({ucr: lots.get(ucr, Lot(ucr))._replace(place=ABOARD) for ucr in coming})
     timeline.lots = tuple(lots.values())
-    parted = [each for each in draft.extension.parted if each[0] not in coming]
-    parted += [(lot.ucr, versions[lot.ucr], how, draft.time_ms, lot.mass_g) for lot in leaving]
+    parted = [each for each in draft.extension.parted if each.ucr not in coming]
+    parted += [PartedGoods(lot.ucr, versions[lot.ucr], how, draft.time_ms, lot.mass_g) for lot in leaving]
     draft.amend_extension(parted=tuple(parted), empty=not ucrs)
     now = tuple((ucr, versions.get(ucr) or draft.declaration(ucr).version) for ucr in ucrs)
     draft.plan = replace(draft.plan, declarations=now)

@@ -10,7 +10,7 @@ from comity._contracts.declaration.record import CLEARED, RELEASED, Declaration,
 from comity._contracts.escort import record as states
 from comity._contracts.escort.account import undeclared_abroad_g
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.record import Plan
+from comity._contracts.escort.record_parts import Plan
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.timeline import (
     ABOARD,

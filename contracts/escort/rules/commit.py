@@ -10,10 +10,11 @@ from collections.abc import Sequence
 
 from comity._contracts.escort import record as states
 from comity._contracts.escort.account import account
+from comity._contracts.escort.encoding import freeze
 from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.payloads.fields import MAX_FINDINGS
-from comity._contracts.escort.record import Custody, Movement, movement_key
-from comity._contracts.escort.record_extension import EMPTY_EXTENSION
+from comity._contracts.escort.record import Movement, movement_key
+from comity._contracts.escort.record_parts import EMPTY_EXTENSION, Custody
 from comity._contracts.escort.rules import superseded_version_4 as version_4
 from comity._contracts.escort.rules.assigned_imports import mark_open_refusals, release_assignments
 from comity._contracts.escort.rules.attested_tares import judge_tare
@@ -166,8 +167,8 @@ def _frozen_record(draft: MovementDraft) -> Movement:
         truck=draft.truck,
         vehicle=draft.vehicle,
         # An extension that was never set is left out of the encoding.
-        particulars=None if draft.extension is EMPTY_EXTENSION else draft.extension,
-        timeline=draft.timeline.freeze(draft.before),
+        stored_extension=None if draft.extension is EMPTY_EXTENSION else draft.extension,
+        timeline=freeze(draft.timeline, draft.before),
         **draft.changes,
     )
 

@@ -8,6 +8,7 @@ from comity._contracts.escort.base.positions import is_implausible_fix, newest_p
 from comity._contracts.escort.base.records import gate_change, new_record
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record_parts import SubstituteReport
 from comity._contracts.escort.rules.amendments import manifest_of
 from comity._contracts.escort.rules.answers import close_as_mended
 from comity._contracts.escort.rules.draft import MovementDraft
@@ -123,8 +124,8 @@ def reach_border(ctx: Context, draft: MovementDraft) -> None:
         draft.happened_ms = min(draft.happened_ms, max(draft.signed_s * 1000, started_ms(draft.plan, draft.timeline)))
     note_gate(ctx, draft)
     if draft.extension.stood_in or "in_place_of" in ctx.payload:
-        others = tuple(each for each in draft.extension.stood_in if each[0] != party)
-        stand_in = ((party, draft.by, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
+        others = tuple(each for each in draft.extension.stood_in if each.party != party)
+        stand_in = (SubstituteReport(party, draft.by, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
         draft.amend_extension(stood_in=(*others, *stand_in))
     if is_implausible_fix(ctx, at_post=True):
         draft.amend_extension(odd_fixes=draft.extension.odd_fixes + 1)

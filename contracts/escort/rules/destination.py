@@ -27,9 +27,11 @@ ledger.
 
 from __future__ import annotations
 
+from typing import Any, cast
+
 from comity._contracts.escort import record as states
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.record_extension import append_bounded
+from comity._contracts.escort.record_parts import GateReading, OnwardTransit, UnloadingDifference, append_bounded
 from comity._contracts.escort.rules.amendments import as_amendment, restate, restate_declarations
 from comity._contracts.escort.rules.answers import confirm_answerable
 from comity._contracts.escort.rules.departure import note_gate
@@ -83,7 +85,7 @@ def forward(ctx: Context, draft: MovementDraft) -> None:
     take_up_inspections(draft)
     record_reading(draft)
     if {*draft.timeline.flags} <= {LATE, BREACH}:
-        draft.amend_extension(onward=(ctx.payload["onward"]["country"], ctx.payload["onward"]["number"]))
+        draft.amend_extension(onward=OnwardTransit(ctx.payload["onward"]["country"], ctx.payload["onward"]["number"]))
         draft.step(StepKind.FORWARDED)
         if BREACH in draft.timeline.flags:
             draft.move(states.UNLOADED)
@@ -108,7 +110,7 @@ def discrepancy(ctx: Context, draft: MovementDraft) -> None:
 def record_discrepancy(draft: MovementDraft) -> None:
     """Record what differed at unloading. Of a declaration's differences, missing and undeclared goods are findings."""
     for each in draft.payload.get("by_declaration", ()):
-        found = (each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
+        found = UnloadingDifference(each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
         draft.amend_extension(found=append_bounded(draft.extension.found, found))
         if each.get("missing"):
             open_finding(draft, FindingKind.GOODS_MISSING, each["ucr"])
@@ -149,8 +151,8 @@ def take_back(ctx: Context, draft: MovementDraft) -> None:
     record_reading(draft)
     note_gate(ctx, draft)
     seen = draft.timeline.readings[-1]
-    taken = (seen.seals, seen.mass_g, draft.by, draft.time_ms, draft.statement)
-    draft.amend_extension(handed_over=draft.record.custody.fields(), taken_back=taken)
+    taken = GateReading(cast(Any, seen.seals), seen.mass_g, draft.by, draft.time_ms, draft.statement)
+    draft.amend_extension(handed_over=draft.record.custody, taken_back=taken)
     take_seals_as_found(draft, states.INTACT)
     draft.pass_custody(draft.plan.departure, draft.plan.carrier)
     draft.move(states.RETURNED, StepKind.TAKEN_BACK)

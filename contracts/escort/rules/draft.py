@@ -254,7 +254,7 @@ class MovementDraft:
     def preview(self) -> Movement:
         """Return the record with the load and the vehicle of this draft, for checks that take a record."""
         parts = {"plan": self.plan, "seals": self.seals, "truck": self.truck, "vehicle": self.vehicle}
-        return self.record.amended(timeline=self.timeline, particulars=self.extension, **parts)
+        return self.record.amended(timeline=self.timeline, stored_extension=self.extension, **parts)
 
     def trial(self) -> MovementDraft:
         """Return a copy on which a change can be tried. Nothing that is done to the copy reaches this draft."""

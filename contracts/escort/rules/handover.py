@@ -24,6 +24,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from comity._contracts.escort import record as states
+from comity._contracts.escort import record_parts
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.rules import superseded_version_4 as version_4
@@ -171,8 +172,8 @@ def _record_as(draft: MovementDraft, field: str) -> None:
     draft.changes[field] = _short_form(draft.timeline.readings[-1])
 
 
-def _short_form(reading: Reading) -> states.Reading:
-    return states.Reading(
+def _short_form(reading: Reading) -> record_parts.GateReading:
+    return record_parts.GateReading(
         seals=reading.seals or (),
         mass_g=reading.mass_g,
         by=reading.by,

@@ -16,7 +16,8 @@ from comity._contracts.declaration.required_documents import declared_goods
 from comity._contracts.escort.account import apportion
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.payloads.events import MAX_SHARES
-from comity._contracts.escort.record import Movement, Plan
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record_parts import Plan
 from comity._contracts.escort.rules.bookings import booked_as_undeclared_g
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.timeline import LOST, Lot, Part, Removal, Supplement, Timeline

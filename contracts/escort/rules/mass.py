@@ -158,7 +158,7 @@ def assign_losses(draft: MovementDraft) -> None:
     """Give what was lost abroad to the declarations that customs has found short, and the rest to all in proportion."""
     aboard, short_g = {lot.ucr for lot in draft.aboard()}, Counter[str]()
     # A later report about the same goods replaces the earlier one. Other goods than the declared ones are no shortage.
-    for (ucr, hs), mass_g in {(ucr, hs): mass_g for ucr, hs, mass_g, _ in draft.extension.found}.items():
+    for (ucr, hs), mass_g in {(each.ucr, each.hs): each.mass_g for each in draft.extension.found}.items():
         if ucr in aboard and is_declared(draft.declaration(ucr), hs):
             short_g[ucr] += mass_g
     lost_g = losses_g(draft, abroad=True).total()

@@ -14,7 +14,8 @@ from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.record import Movement, Plan, load_movement
+from comity._contracts.escort.record import Movement, load_movement
+from comity._contracts.escort.record_parts import Plan
 from comity._contracts.escort.rules.bookings import final_booking
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.kinds import StepKind

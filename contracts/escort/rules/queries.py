@@ -184,7 +184,7 @@ def uncovered_crossing(ctx: Context, declaration: Declaration) -> tuple[int, str
     """Return the first shortfall of goods that crossed lawfully as an earlier version, as `first_shortfall` does."""
     ucr = declaration.ucr
     for draft in _movements(ctx, declaration) if declaration.version > 1 else ():
-        planned = dict((*draft.plan.declarations, *(each[:2] for each in draft.extension.parted)))
+        planned = dict((*draft.plan.declarations, *((each.ucr, each.version) for each in draft.extension.parted)))
         entries = [each for each in account(draft.plan, draft.timeline) if each.ucr == ucr]
         if planned.get(ucr) == declaration.version or not any(each.crossed and not each.breach for each in entries):
             continue

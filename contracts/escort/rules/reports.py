@@ -15,7 +15,7 @@ from comity._contracts.escort.base.positions import newest_position, record_fixe
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.lane_steps import WEIGH_OUT, is_for_figures
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.record_extension import MAX_KEPT
+from comity._contracts.escort.record_parts import MAX_KEPT, Sighting
 from comity._contracts.escort.rules.answers import release_what_left
 from comity._contracts.escort.rules.attendance import note_for_figures, note_stand_ins
 from comity._contracts.escort.rules.destination import record_discrepancy, recover
@@ -79,7 +79,7 @@ def seen(ctx: Context, draft: MovementDraft) -> None:
 def _record_sighting(ctx: Context, draft: MovementDraft, containers: Sequence[str]) -> None:
     """After the handover, the vehicle or the containers that were seen leaving are free for another movement."""
     extension, vehicle_left = draft.extension, ctx.payload.get("vehicle_left", False)
-    sightings = (*extension.sightings, (draft.by, draft.time_ms, draft.statement))
+    sightings = (*extension.sightings, Sighting(draft.by, draft.time_ms, draft.statement))
     if not draft.rules.signers_share_room:
         sightings = sightings[-MAX_KEPT:]
     draft.amend_extension(sightings=sightings, sighting_count=extension.sighting_count + 1)

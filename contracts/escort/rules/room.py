@@ -15,14 +15,13 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Sequence
-from operator import attrgetter, itemgetter
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from comity._contracts.escort import incidents
 from comity._contracts.escort.additions import ENTRIES_KEPT
 from comity._contracts.escort.holds import standing_stops
-from comity._contracts.escort.record import IncidentReport
-from comity._contracts.escort.record_extension import MAX_KEPT
+from comity._contracts.escort.record_parts import MAX_KEPT, IncidentReport
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import MAX_FINDINGS_KEPT
 from comity._contracts.escort.timeline import CONFIRMED, MAX_READINGS_KEPT, MAX_STEPS_KEPT, Finding, Reading, Step
@@ -126,7 +125,6 @@ BOUNDED_LISTS = (
         MAX_KEPT,
         read=attrgetter("extension.sightings"),
         write=lambda draft, entries: draft.amend_extension(sightings=entries),
-        signer=itemgetter(0),
     ),
     _in_additions("poor_readings", "by"),
     _in_additions("calls", "lane"),

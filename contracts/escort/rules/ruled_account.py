@@ -222,7 +222,7 @@ def _put_on_plan(draft: MovementDraft) -> None:
     if added:
         draft.plan = replace(draft.plan, declarations=(*planned.items(), *added.items()))
         draft.amend_extension(
-            parted=tuple(each for each in draft.extension.parted if each[0] not in added), empty=False
+            parted=tuple(each for each in draft.extension.parted if each.ucr not in added), empty=False
         )
 
 
@@ -305,7 +305,7 @@ def _restate_shares(draft: MovementDraft, shares: Sequence[Terms]) -> None:
         more_g = stated_g[ucr] - sum(lot.mass_g for lot in timeline.lots if lot.ucr == ucr)
         book_losses(draft, {ucr: min(lost_g, max(0, more_g))}, abroad=False, sign=-1)
     old_g = Counter({lot.ucr: lot.mass_g for lot in draft.carried()})
-    parted = {each[0] for each in draft.extension.parted}
+    parted = {each.ucr for each in draft.extension.parted}
     with restating_the_load(draft):
         timeline.lots = tuple(_shared_lot(lot, stated_g, lot.ucr in parted) for lot in timeline.lots)
     _put_on_plan(draft)

@@ -54,6 +54,7 @@ from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.payloads.events import RULED_TIMES
 from comity._contracts.escort.proposals import decided_ms
 from comity._contracts.escort.record import Movement, load_movement, movement_key
+from comity._contracts.escort.record_parts import Custody
 from comity._contracts.escort.rules import superseded_counts as counts
 from comity._contracts.escort.rules import superseded_version_4 as version_4
 from comity._contracts.escort.rules.answers import close_findings, confirm_own_findings
@@ -315,7 +316,9 @@ def _rule_custody(draft: MovementDraft, result: str, crossed_ms: int | None) -> 
         timeline.count_is_final = int(draft.has_crossed)
         if draft.has_crossed:
             abroad_ms, statement = timeline.custody[-1].happened_ms, timeline.custody[-1].statement
-            draft.amend_extension(handed_over=(plan.destination, timeline.custody[-1].liable, abroad_ms, statement))
+            draft.amend_extension(
+                handed_over=Custody(plan.destination, timeline.custody[-1].liable, abroad_ms, statement)
+            )
             draft.pass_custody(plan.departure, plan.carrier)
         else:
             places = {DELIVERED: TAKEN_OFF}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from comity._contracts.escort import record as states
-from comity._contracts.escort.record import Seal
+from comity._contracts.escort.record_parts import Seal
 from comity._contracts.escort.rules.draft import MovementDraft, Terms
 
 

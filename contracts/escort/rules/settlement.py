@@ -49,7 +49,7 @@ from comity._contracts.escort import record as states
 from comity._contracts.escort import trip_request
 from comity._contracts.escort.account import account, crossed_at_ms
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.record import Plan
+from comity._contracts.escort.record_parts import Plan
 from comity._contracts.escort.rules.bookings import book_lots, is_same_journey
 from comity._contracts.escort.rules.crossing import missing_documents, uncovered_gain
 from comity._contracts.escort.rules.documents import Match, keeps_documents, matches, spent_at_home

@@ -22,8 +22,7 @@ from comity._contracts.escort.base.records import MAX_INCIDENTS_KEPT
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.incidents import INCIDENTS_3
-from comity._contracts.escort.record import IncidentReport
-from comity._contracts.escort.record_extension import append_bounded
+from comity._contracts.escort.record_parts import IncidentReport, UndoneDecision, append_bounded
 from comity._contracts.escort.rules.amendments import as_amendment, restate
 from comity._contracts.escort.rules.answers import close_findings, confirm_answerable
 from comity._contracts.escort.rules.destination import recover
@@ -159,7 +158,9 @@ def undo(ctx: Context, draft: MovementDraft) -> None:
         paused_s = draft.record.remaining_s if HELD in draft.before.flags else None
         draft.limit_s = last.deadline_s - ceil_s(draft.time_ms) if paused_s is None else paused_s
     reason = ctx.payload.get("reason") or ctx.payload["reason_code"]
-    corrections = append_bounded(draft.extension.corrections, (last.statement, draft.by, reason, draft.time_ms))
+    corrections = append_bounded(
+        draft.extension.corrections, UndoneDecision(last.statement, draft.by, reason, draft.time_ms)
+    )
     draft.amend_extension(corrections=corrections, correction_count=draft.extension.correction_count + 1, onward=None)
     draft.undoable = False
     draft.step(StepKind.UNDONE)

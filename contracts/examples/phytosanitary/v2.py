@@ -112,7 +112,7 @@ def movement_brings_the_goods(ctx: Context) -> Outcome | None:
     movement = load_movement(ctx.working, ctx.payload["mrn"])
     if movement is None:
         return Outcome.MOVEMENT_OF_OTHER_GOODS
-    unloaded = (each[0] for each in movement.extension.parted if each[2] == "unloaded")
+    unloaded = (each.ucr for each in movement.extension.parted if each.how == "unloaded")
     brought = ctx.record.ucr in (*(ucr for ucr, _ in movement.plan.declarations), *unloaded)
     return None if brought else Outcome.MOVEMENT_OF_OTHER_GOODS
 

@@ -20,7 +20,7 @@ def returned_g(record: Movement) -> Counter[str]:
     timeline, masses_g = timeline_of(record), Counter[str]()
     if timeline.phase != PLANNED and timeline.milestone != states.REFUSED:
         start_ms = started_ms(record.plan, timeline)
-        left_behind = {ucr for ucr, _, _, parted_ms, _ in record.extension.parted if parted_ms < start_ms}
+        left_behind = {each.ucr for each in record.extension.parted if each.time_ms < start_ms}
         for entry in account_of(record):
             if entry.status == RETURNED and entry.ucr not in left_behind:
                 masses_g[entry.ucr] += entry.mass_g

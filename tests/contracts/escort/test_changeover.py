@@ -149,13 +149,13 @@ def test_a_difference_that_is_neither_weighed_nor_of_a_seal_is_reported_in_its_w
 
 def test_the_disputed_mass_of_an_empty_truck_has_no_expected_goods():
     record = after("disputed")
-    (finding,) = timeline_of(replace(record, particulars=record.extension.amended(empty=True))).findings
+    (finding,) = timeline_of(replace(record, stored_extension=record.extension.amended(empty=True))).findings
     assert finding.expected is None
 
 
 def test_a_disputed_mass_is_compared_with_no_goods_if_the_tare_was_all_that_was_weighed():
     record = after("disputed")
-    (finding,) = timeline_of(replace(record, particulars=record.extension.amended(tare_g=c.MASS))).findings
+    (finding,) = timeline_of(replace(record, stored_extension=record.extension.amended(tare_g=c.MASS))).findings
     assert finding.expected == 0
 
 

@@ -4,15 +4,17 @@ from dataclasses import replace
 
 import pytest
 
-from comity._contracts.escort.additions import TAG, Additions, encode_additions
+from comity._contracts.escort.additions import Additions
 from comity._contracts.escort.closed_readings import CLOSED_READING, closed_reading_warning
+from comity._contracts.escort.encoding import ADDITIONS_TAG, encode_additions, encode_supplement, freeze
 from comity._contracts.escort.record import (
     active_terminal_authorities,
     decode_movement,
     movement_authors,
     movement_members,
 )
-from comity._contracts.escort.timeline import NO_SUPPLEMENT, Removal, Supplement, encode_supplement
+from comity._contracts.escort.record_parts import OnwardTransit
+from comity._contracts.escort.timeline import NO_SUPPLEMENT, Removal, Supplement
 from comity._ledger.cbor import decode
 from tests.contracts import border as b
 from tests.contracts.verdict.records_support import UCR, finding, movement, reading, step
@@ -45,7 +47,7 @@ def test_a_finding_is_put_into_the_words_of_version_3(found, text):
     ],
 )
 def test_goods_are_sent_on_unless_a_ruling_has_voided_every_such_step(steps, country):
-    assert movement(then=steps, extension={"onward": ("UZ", "26UZ0017")}).onward_country() == country
+    assert movement(then=steps, extension={"onward": OnwardTransit("UZ", "26UZ0017")}).onward_country() == country
 
 
 def test_no_seal_is_found_open_before_the_acceptance():
@@ -84,7 +86,7 @@ def test_a_loss_that_a_scale_has_shown_is_no_named_removal():
 def test_a_removal_keeps_its_tariff_code_when_it_is_stored(code):
     removed = (Removal(UCR, "", T, "destroyed", 0, **code),)
     record = movement(removed=removed)
-    raw = replace(record, timeline=record.timeline.copy().freeze()).encode()
+    raw = replace(record, timeline=freeze(record.timeline.copy())).encode()
     assert decode_movement(raw).timeline.supplement.removed == removed
 
 
@@ -93,11 +95,11 @@ def test_a_supplement_with_its_defaults_is_not_stored():
 
 
 def test_only_the_additions_that_differ_from_their_defaults_are_stored():
-    assert decode(encode_additions(Additions(awaiting_second=(1,)))) == [TAG, {"awaiting_second": [1]}]
+    assert decode(encode_additions(Additions(awaiting_second=(1,)))) == [ADDITIONS_TAG, {"awaiting_second": [1]}]
 
 
 def test_a_step_with_a_time_of_few_bytes_is_stored_in_canonical_form():
-    timeline = movement(then=[step("arrived", at=7)]).timeline.copy().freeze()
+    timeline = freeze(movement(then=[step("arrived", at=7)]).timeline.copy())
     assert decode(timeline.encoded)  # it refuses a number that is longer than necessary
 
 
@@ -108,8 +110,8 @@ def test_a_record_without_the_fields_of_version_2_is_stored_without_them():
     assert len(longer) - len(shorter) == 4
 
 
-@pytest.mark.parametrize("part", ["particulars", "before"])
+@pytest.mark.parametrize("part", ["stored_extension", "before"])
 def test_either_part_of_version_3_is_stored_without_the_other(part):
     record = b.at("started", 2).movement(c.MRN)
-    value = {"particulars": record.extension.amended(manned=True), "before": b"undo"}[part]
+    value = {"stored_extension": record.extension.amended(manned=True), "before": b"undo"}[part]
     assert getattr(decode_movement(replace(record, **{part: value}).encode()), part) == value

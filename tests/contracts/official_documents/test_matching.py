@@ -8,6 +8,7 @@ import pytest
 from comity._contracts.declaration.consignment import record_loading
 from comity._contracts.declaration.record import content_of
 from comity._contracts.declaration.required_documents import declaration_coverage, declared_goods, draft_goods
+from comity._contracts.escort.record_parts import Custody
 from comity._contracts.escort.required_documents import movement_coverage, update_documents
 from comity._contracts.kernel.machine import ContractBug
 from comity._contracts.kernel.parameters import read_parameters
@@ -310,7 +311,7 @@ def returned():
 
 
 def after_crossing(record):
-    return replace(record, particulars=record.extension.amended(handed_over=(s.CN, s.CARRIER, 1, b"")))
+    return replace(record, stored_extension=record.extension.amended(handed_over=Custody(s.CN, s.CARRIER, 1, b"")))
 
 
 def test_an_earlier_versions_load_and_delivered_goods_use_their_documents():

@@ -23,7 +23,7 @@ PROVENANCE = {"authority", "by", "statement", "since_statement", "reason"}
 PROVENANCE |= {"since_ms", "happened_ms", "recorded_ms", "time_ms"}
 # The adverse, informative and irrelevant fields of each part of a record, separated by bars.
 FIELDS = {
-    "escort.record.Movement": """state seals differences incidents incident_count findings particulars timeline
+    "escort.record.Movement": """state seals differences incidents incident_count findings stored_extension timeline
         | plan custody truck vehicle loaded_mass_g truck_at_border_ms gate_at_border_ms offer acceptance
         departure_decision destination_decision vehicle_changed position guarantee_free_ms late_reports deadline_s
         journey_ended_ms vehicle_since_ms former_trucks flagged
@@ -32,12 +32,20 @@ FIELDS = {
         corridor_m limit_to_border_s limit_to_destination_s planned_ms planned_statement |""",
     "Custody": "| liable |",
     "Seal": "state | id seal_class container device |",
-    "record.Reading": "| seals mass_g |",
+    "GateReading": "| seals mass_g |",
     "IncidentReport": "code | consequence seal vehicle |",
     "MovementExtension": """controls control_count
         | empty manned priority guarantee unsealed not_weighed tare_g shares mass_reason late_s stood_in odd_fixes
         sightings sighting_count containers_left onward handed_over former_posts found corrections correction_count
         containers_g taken_back not_back | parted counted_ms gates""",
+    "Guarantee": "| reference amount currency |",
+    "SubstituteReport": "| party |",
+    "Control": "result | control |",
+    "Sighting": "| |",
+    "OnwardTransit": "| country number |",
+    "PartedGoods": "| | ucr version how mass_g",
+    "UnloadingDifference": "| ucr hs mass_g missing |",
+    "UndoneDecision": "| |",
     "Timeline": """phase flags finding_count lots steps readings findings amendments proposals rulings breaches notes
         supplement | milestone moved_ms reason_code late_since_ms trailer vehicle_left manifest nominees assumed_tare_g
         weighed_by custody measures | count_is_final has_its_keys undo encoded_lists frame claims""",
@@ -46,7 +54,7 @@ FIELDS = {
     "Lot": "mass_g place | ucr breached | booked booked_g",
     "Measure": "| unit reference latest | findings_before",
     "Step": "event what state void | |",
-    "timeline.Reading": "goods_g | event mass_g tare_g quantities seals containers vehicle trailer remark |",
+    "Reading": "goods_g | event mass_g tare_g quantities seals containers vehicle trailer remark |",
     "Finding": """kind subject expected seen verdict reason_code answered_by answered_ms
         | number line answer_statement |""",
     "Amendment": "changes reason_code | |",
@@ -93,7 +101,7 @@ FIELDS = {
         | TAG CONTRACT due_s replacements under_way finished acknowledged""",
 }
 # The summary reads these through properties.
-PROPERTIES = {"particulars": "extension", "additions": "imports"}
+PROPERTIES = {"stored_extension": "extension", "additions": "imports"}
 
 
 def parts_of(hint, found):

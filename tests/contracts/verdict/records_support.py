@@ -4,7 +4,7 @@ from dataclasses import replace
 from functools import cache
 
 from comity._contracts.escort.additions import Additions
-from comity._contracts.escort.record import IncidentReport
+from comity._contracts.escort.record_parts import IncidentReport
 from comity._contracts.escort.timeline import Amendment, Breach, Finding, Proposal, Reading, Ruling, Step, Supplement
 from comity._contracts.kernel.notes import Note
 from tests.support.contracts.corridor import NUMBERS_MS, make_ucr
@@ -40,7 +40,7 @@ def movement(at="discharged", then=(), extension=None, **changes):
     changes.setdefault("steps", (*timeline.steps, *then))
     timeline = replace(timeline, supplement=supplement, claims=None, **taken(timeline.__dataclass_fields__))
     changes.setdefault("timeline", timeline)
-    return replace(record, particulars=record.extension.amended(**extension or {}), **changes)
+    return replace(record, stored_extension=record.extension.amended(**extension or {}), **changes)
 
 
 def step(what, state="started", event="event", at=NOW, **more):

@@ -6,7 +6,8 @@ import time
 from dataclasses import replace
 
 from comity._contracts.declaration.record import Content, Declaration, Recognition
-from comity._contracts.escort.record import Custody, Movement, Plan
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record_parts import Custody, Plan
 from comity._contracts.registry.record import ACTIVE, EnrolledKey, Participant
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.support.gateway.fake_validator import FakeLedger

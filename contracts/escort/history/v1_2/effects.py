@@ -40,16 +40,12 @@ from comity._contracts.escort.record import (
     SEALED,
     STARTED,
     UNLOADED,
-    Custody,
-    IncidentReport,
     Movement,
-    Plan,
-    Reading,
-    Seal,
     container_key,
     movement_key,
     seal_key,
 )
+from comity._contracts.escort.record_parts import Custody, GateReading, IncidentReport, Plan, Seal
 from comity._contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity._contracts.kernel.machine import Context, ContractBug
 from comity._contracts.kernel.working_set import WorkingSet
@@ -136,8 +132,8 @@ def _new_seals(ctx: Context, mrn: str) -> tuple[Seal, ...]:
     return tuple(seals)
 
 
-def _reading(ctx: Context) -> Reading:
-    return Reading(
+def _reading(ctx: Context) -> GateReading:
+    return GateReading(
         seals=tuple((entry["id"], entry["state"]) for entry in ctx.payload["seals"]),
         mass_g=ctx.payload["mass_g"],
         by=ctx.issuer.id,

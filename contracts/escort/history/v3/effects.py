@@ -13,6 +13,7 @@ from typing import Any, cast
 from comity._contracts.escort.base.guards import new_seals, reports_for_truck
 from comity._contracts.escort.base.positions import is_implausible_fix, newest_position
 from comity._contracts.escort.base.records import amend_extension, gate_change, new_record
+from comity._contracts.escort.encoding import encode_undo_data
 from comity._contracts.escort.history.v3.guards import declarations_of, differences, goods_g
 from comity._contracts.escort.record import (
     ABORTED,
@@ -32,17 +33,12 @@ from comity._contracts.escort.record import (
     RETURNED,
     SEALED,
     STARTED,
-    Custody,
     Movement,
-    Plan,
-    Reading,
-    Seal,
     container_key,
-    encode_undo_data,
     movement_key,
     seal_key,
 )
-from comity._contracts.escort.record_extension import append_bounded
+from comity._contracts.escort.record_parts import Custody, GateReading, Plan, Seal, SubstituteReport, append_bounded
 from comity._contracts.escort.reservations import NOT_STARTED, allocate_mass, remaining_mass_g, update_reservations
 from comity._contracts.kernel.container_types import typical_tare_g
 from comity._contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
@@ -78,8 +74,8 @@ def apply_decision(ctx: Context, state: str, limit_s: int | None = None, **chang
     return after
 
 
-def reading(ctx: Context) -> Reading:
-    return Reading(
+def reading(ctx: Context) -> GateReading:
+    return GateReading(
         seals=tuple((entry["id"], entry["state"]) for entry in ctx.payload["seals"]),
         mass_g=ctx.payload.get("mass_g"),
         by=ctx.issuer.id,
@@ -137,8 +133,8 @@ def load(ctx: Context) -> Movement:
     record, payload = cast(Movement, ctx.record), ctx.payload
     changes: dict[str, Any] = {"loaded_mass_g": payload.get("mass_g")}
     shares = _shares_of_load(ctx)
-    if shares or record.particulars is not None or not _LOAD_EXTENSION_FIELDS.isdisjoint(payload):
-        changes["particulars"] = amend_extension(
+    if shares or record.stored_extension is not None or not _LOAD_EXTENSION_FIELDS.isdisjoint(payload):
+        changes["stored_extension"] = amend_extension(
             record,
             tare_g=payload.get("tare_g", record.extension.tare_g),
             containers_g=sum(map(typical_tare_g, payload.get("container_types", ()))) or record.extension.containers_g,
@@ -156,7 +152,7 @@ def seal(ctx: Context) -> Movement:
     changes: dict[str, Any] = {"seals": (*before, *apply_seals(ctx))}
     unsealed = ctx.payload.get("unsealed", "")
     if unsealed != record.extension.unsealed:
-        changes["particulars"] = amend_extension(record, unsealed=unsealed)
+        changes["stored_extension"] = amend_extension(record, unsealed=unsealed)
     return apply_decision(ctx, SEALED, **changes)
 
 
@@ -188,7 +184,7 @@ def reroute(ctx: Context) -> Movement:
     changes: dict[str, Any] = {
         "plan": route_plan,
         "reason": payload["reason"],
-        "particulars": amend_extension(
+        "stored_extension": amend_extension(
             record, former_posts=append_bounded(record.extension.former_posts, posts), stood_in=()
         ),
     }
@@ -212,8 +208,10 @@ def reach_border(ctx: Context) -> Movement:
     changes: dict[str, Any] = {name: getattr(record, name) or ctx.time_ms, "position": newest_position(ctx)}
     known = gate_change(ctx)
     if record.extension.stood_in or "in_place_of" in ctx.payload:
-        others = tuple(each for each in record.extension.stood_in if each[0] != party)
-        stand_in = ((party, ctx.issuer.id, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
+        others = tuple(each for each in record.extension.stood_in if each.party != party)
+        stand_in = (
+            (SubstituteReport(party, ctx.issuer.id, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
+        )
         known["stood_in"] = (*others, *stand_in)
     if is_implausible_fix(ctx, at_post=True):
         known["odd_fixes"] = record.extension.odd_fixes + 1
@@ -223,7 +221,7 @@ def reach_border(ctx: Context) -> Movement:
     if reached and record.state == OVERDUE:
         known["late_s"] = record.extension.late_s + (ctx.time_ms - record.since_ms) // 1000
     if known:
-        changes["particulars"] = amend_extension(record, **known)
+        changes["stored_extension"] = amend_extension(record, **known)
     return apply_decision(ctx, AT_BORDER, came_from="", **changes) if reached else record.amended(**changes)
 
 
@@ -237,7 +235,7 @@ def _weighing_changes(ctx: Context) -> dict[str, Any]:
         known["shares"] = allocate_mass(declarations_of(ctx), goods_g(ctx, mass_g), ctx.parameters, record.plan.mrn)
     if "mass_reason" in ctx.payload:
         known["mass_reason"] = ctx.payload["mass_reason"]
-    return {"particulars": amend_extension(record, **known)} if known else {}
+    return {"stored_extension": amend_extension(record, **known)} if known else {}
 
 
 def offer(ctx: Context) -> Movement:

@@ -49,14 +49,21 @@ from comity._contracts.escort.record import (
     SENT_BACK,
     STARTED,
     UNLOADED,
-    Custody,
-    IncidentReport,
     Movement,
-    Seal,
     movement_key,
     restore_previous,
 )
-from comity._contracts.escort.record_extension import append_bounded
+from comity._contracts.escort.record_parts import (
+    Custody,
+    IncidentReport,
+    OnwardTransit,
+    PartedGoods,
+    Seal,
+    Sighting,
+    UndoneDecision,
+    UnloadingDifference,
+    append_bounded,
+)
 from comity._contracts.escort.reservations import NOT_STARTED, allocate_mass, shares_of, update_reservations
 from comity._contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity._contracts.kernel.machine import Context
@@ -76,7 +83,7 @@ def applies_seals(ctx: Context) -> bool:
 
 
 def _with_particulars(record: Movement, known: dict[str, Any]) -> dict[str, Any]:
-    return {"particulars": amend_extension(record, **known)} if known else {}
+    return {"stored_extension": amend_extension(record, **known)} if known else {}
 
 
 # Incidents and resuming.
@@ -197,7 +204,7 @@ def _without_declarations(record: Movement, ucrs: list[str], how: str, time_ms: 
     """Return the plan without the declarations `ucrs`. Record them, and the remaining allocations, in `known`."""
     gone = tuple(each for each in record.plan.declarations if each[0] in ucrs)
     masses = dict(shares_of(record))
-    parted = ((ucr, version, how, time_ms, masses.get(ucr, 0)) for ucr, version in gone)
+    parted = (PartedGoods(ucr, version, how, time_ms, masses.get(ucr, 0)) for ucr, version in gone)
     known["parted"] = (*record.extension.parted, *parted)
     known["shares"] = tuple(each for each in masses.items() if each[0] not in ucrs)
     return replace(record.plan, declarations=tuple(each for each in record.plan.declarations if each not in gone))
@@ -290,26 +297,26 @@ def unload(ctx: Context) -> Movement:
     if payload["as_declared"]:
         changes.update(_with_particulars(record, known))
         return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
-    changes["particulars"] = amend_extension(record, counted_ms=ctx.time_ms, **known)
+    changes["stored_extension"] = amend_extension(record, counted_ms=ctx.time_ms, **known)
     return apply_decision(ctx, UNLOADED, reason=payload.get("note", ""), **changes)
 
 
 def forward(ctx: Context) -> Movement:
     """Discharge a movement that continues to a third country, without unloading it or removing seals."""
     onward = ctx.payload["onward"]
-    known = amend_extension(ctx.record, onward=(onward["country"], onward["number"]))
-    return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, particulars=known)
+    known = amend_extension(ctx.record, onward=OnwardTransit(onward["country"], onward["number"]))
+    return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, stored_extension=known)
 
 
 def discrepancy(ctx: Context) -> Movement:
     record, payload = cast(Movement, ctx.record), ctx.payload
     found = tuple(
-        (each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
+        UnloadingDifference(each["ucr"], each.get("hs", ""), each.get("mass_g", 0), each.get("missing", False))
         for each in payload.get("by_declaration", ())
     )
     changes: dict[str, Any] = {"findings": (*record.findings, *payload["findings"])}
     if found:
-        changes["particulars"] = amend_extension(record, found=(*record.extension.found, *found))
+        changes["stored_extension"] = amend_extension(record, found=(*record.extension.found, *found))
     return apply_decision(ctx, DISCREPANCY, **changes)
 
 
@@ -345,7 +352,7 @@ def send_back(ctx: Context) -> Movement:
         vehicle=vehicle,
         truck=truck,
         journey_ended_ms=None,
-        particulars=amend_extension(record, **known),
+        stored_extension=amend_extension(record, **known),
         **changes,
     )
 
@@ -360,7 +367,7 @@ def take_back(ctx: Context) -> Movement:
     custody, plan = record.custody, record.plan
     found = {entry["id"]: entry["state"] for entry in ctx.payload["seals"]}
     findings = [f"seal {seal} {state}" for seal, state in sorted(found.items()) if state != INTACT]
-    known: dict[str, Any] = {**gate_change(ctx), "handed_over": custody.fields(), "taken_back": reading(ctx).fields()}
+    known: dict[str, Any] = {**gate_change(ctx), "handed_over": custody, "taken_back": reading(ctx)}
     mass_g, before_g = ctx.payload.get("mass_g"), weighed_last_g(record) or record.loaded_mass_g
     if mass_g is not None and before_g is not None and not ctx.parameters.mass_within_tolerance(mass_g, before_g):
         findings.append(f"mass differs by {mass_g - before_g} g")
@@ -373,7 +380,7 @@ def take_back(ctx: Context) -> Movement:
         custody=Custody(plan.departure, plan.carrier, ctx.time_ms, ctx.statement.id),
         seals=tuple(s.now(found[s.id]) if s.state == INTACT else s for s in record.seals),
         findings=(*record.findings, *findings),
-        particulars=amend_extension(record, **known),
+        stored_extension=amend_extension(record, **known),
     )
 
 
@@ -408,7 +415,7 @@ def seen(ctx: Context) -> Movement:
     Before the handover the sighting is only recorded, and the movement keeps its containers.
     """
     record: Movement = ctx.record
-    entry = (ctx.issuer.id, ctx.time_ms, ctx.statement.id)
+    entry = Sighting(ctx.issuer.id, ctx.time_ms, ctx.statement.id)
     known: dict[str, Any] = {
         "sightings": append_bounded(record.extension.sightings, entry),
         "sighting_count": record.extension.sighting_count + 1,
@@ -417,7 +424,7 @@ def seen(ctx: Context) -> Movement:
         left = tuple(each for each in record.extension.containers_left if each in record.plan.containers)
         seen_now = tuple(each for each in ctx.payload.get("containers", ()) if each in record.plan.containers)
         known["containers_left"] = tuple(dict.fromkeys((*left, *seen_now)))
-    after = record.amended(position=newest_position(ctx), particulars=amend_extension(record, **known))
+    after = record.amended(position=newest_position(ctx), stored_extension=amend_extension(record, **known))
     update_reservations(ctx.working, record, after)
     return after
 
@@ -435,10 +442,10 @@ def undo(ctx: Context) -> Movement:
     if record.deadline_s is not None:
         cancel_deadline(ctx.working, record.deadline_s, key)
     before = restore_previous(record)
-    entry = (ctx.payload["statement"], ctx.issuer.id, ctx.payload["reason"], ctx.time_ms)
+    entry = UndoneDecision(ctx.payload["statement"], ctx.issuer.id, ctx.payload["reason"], ctx.time_ms)
     changes: dict[str, Any] = {
         "journey_ended_ms": None if record.journey_ended_ms == record.since_ms else record.journey_ended_ms,
-        "particulars": amend_extension(
+        "stored_extension": amend_extension(
             before,
             corrections=append_bounded(record.extension.corrections, entry),
             correction_count=record.extension.correction_count + 1,
@@ -461,11 +468,13 @@ def give_up(ctx: Context) -> Movement:
     """End an abandoned movement and release its reservations. Custody and any debt stay where they are."""
     state = REFUSED if ctx.record.state in NOT_STARTED else ABORTED
     known = amend_extension(ctx.record, counted_ms=ctx.time_ms)
-    return apply_decision(ctx, state, reason=ctx.payload["reason"], came_from="", remaining_s=None, particulars=known)
+    return apply_decision(
+        ctx, state, reason=ctx.payload["reason"], came_from="", remaining_s=None, stored_extension=known
+    )
 
 
 def count_as_over(ctx: Context) -> Movement:
     """Count the movement as ended in its declarations. Any debt stays with the side that has custody."""
-    after = ctx.record.amended(particulars=amend_extension(ctx.record, counted_ms=ctx.time_ms))
+    after = ctx.record.amended(stored_extension=amend_extension(ctx.record, counted_ms=ctx.time_ms))
     update_reservations(ctx.working, ctx.record, after)
     return cast(Movement, after)

@@ -14,7 +14,8 @@ from comity._contracts.escort.history.v3.guards import (
     tare_is_known,
 )
 from comity._contracts.escort.incidents import INCIDENTS_3, Incident
-from comity._contracts.escort.record import BROKEN, INTACT, OPENED, IncidentReport, Movement, Seal, restore_previous
+from comity._contracts.escort.record import BROKEN, INTACT, OPENED, Movement, restore_previous
+from comity._contracts.escort.record_parts import IncidentReport, Seal
 from comity._contracts.escort.reservations import (
     FREE,
     NOT_STARTED,

@@ -9,7 +9,8 @@ from comity._contracts.declaration.record import RELEASED, Declaration, load_dec
 from comity._contracts.escort.base.guards import destination_of, new_seals, place_of
 from comity._contracts.escort.history.v1_2 import guards as guard
 from comity._contracts.escort.payloads.fields import MAX_SEALS
-from comity._contracts.escort.record import HANDED_OVER, INTACT, OVERDUE, Movement, Plan, container_key, load_movement
+from comity._contracts.escort.record import HANDED_OVER, INTACT, OVERDUE, Movement, container_key, load_movement
+from comity._contracts.escort.record_parts import Plan
 from comity._contracts.escort.reservations import NOT_STARTED, max_load_g, remaining_mass_g
 from comity._contracts.kernel.container_types import typical_tare_g
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses

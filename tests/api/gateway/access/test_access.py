@@ -19,8 +19,8 @@ from comity._api.gateway.access.access import CACHE_TTL_S, AccessControl
 from comity._api.protocol.problems import PROBLEMS, Problem, type_of
 from comity._api.protocol.tokens import TOKEN_MAX_BYTES, _accepted_names, parse_token, sign_token, verify_token
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.escort.record import Reading, active_terminal_authorities
-from comity._contracts.escort.record_extension import EMPTY_EXTENSION
+from comity._contracts.escort.record import active_terminal_authorities
+from comity._contracts.escort.record_parts import EMPTY_EXTENSION, GateReading
 from comity._contracts.registry.record import REVOKED, SUSPENDED
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.support.gateway.fake_validator import ORIGIN, FakeLedger, signed_statement
@@ -489,7 +489,7 @@ async def test_only_a_terminal_sees_an_offer_and_only_while_it_is_open(asking: A
     asking.now_s += CACHE_TTL_S + 0.1
     assert not await asking.access.may_see_movement(gate, MRNS[0])
     # The terminal that took the movement over keeps access to it.
-    read = Reading((), 1, GATES["cn"], 1, bytes(32))
+    read = GateReading((), 1, GATES["cn"], 1, bytes(32))
     put_movement(asking.ledger, replace(movement(MRNS[0], state="discharged"), acceptance=read))
     asking.now_s += CACHE_TTL_S + 0.1
     assert await asking.access.may_see_movement(gate, MRNS[0])

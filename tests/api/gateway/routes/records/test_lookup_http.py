@@ -17,7 +17,7 @@ from comity._api.gateway.models.records import LookupPage
 from comity._api.gateway.records import lookup
 from comity._api.protocol.problems import type_of
 from comity._contracts.declaration.record import Content, Recognition
-from comity._contracts.escort.record import Seal
+from comity._contracts.escort.record_parts import Seal
 from comity._nodes.cli.archives.lookup import KINDS
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from tests.api.client.http_support import signer

@@ -18,7 +18,8 @@ from comity._api.gateway.routes.records import work
 from comity._api.protocol.problems import type_of
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration.record import Goods, Recognition
-from comity._contracts.escort.record import DISPUTED, HELD, IncidentReport
+from comity._contracts.escort.record import DISPUTED, HELD
+from comity._contracts.escort.record_parts import IncidentReport
 from comity._contracts.execute import contract_key
 from comity._contracts.queries.lists import ALL, MOVEMENTS, list_query
 from comity._ledger.cbor import encode

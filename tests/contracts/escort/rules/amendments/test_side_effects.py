@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from comity._contracts.escort.record_parts import PartedGoods
 from comity._contracts.escort.rules import amendments
 from comity._contracts.escort.timeline import Measure
 from comity._contracts.kernel.outcome import Outcome
@@ -103,7 +104,7 @@ def test_the_next_weighing_is_compared_with_the_goods_that_stayed():
 
 
 def test_a_declaration_that_comes_back_shares_the_weighed_mass_and_is_no_longer_parted():
-    record = movement("started", extension={"parted": ((SECOND_UCR, 1, "taken off", NOW, T),)})
+    record = movement("started", extension={"parted": (PartedGoods(SECOND_UCR, 1, "taken off", NOW, T),)})
     draft = amended(record, declarations=[UCR, SECOND_UCR])
     assert (draft.on_vehicle_g(), draft.extension.parted) == (30 * T, ())
 

@@ -3,7 +3,8 @@
 import pytest
 
 from comity._contracts.escort.additions import Assistance, PoorReading
-from comity._contracts.escort.record import Seal, seal_key
+from comity._contracts.escort.record import seal_key
+from comity._contracts.escort.record_parts import Seal
 from comity._contracts.escort.rules import identity, readings
 from tests.contracts.escort.rules.drafts_support import (
     BOX,

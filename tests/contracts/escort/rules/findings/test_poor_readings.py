@@ -4,7 +4,8 @@ import itertools
 
 import pytest
 
-from comity._contracts.escort.additions import TAG, Additions, decode_additions
+from comity._contracts.escort.additions import Additions
+from comity._contracts.escort.encoding import ADDITIONS_TAG, decode_additions
 from comity._contracts.escort.lane_steps import is_near
 from comity._ledger.cbor import encode
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, bolt, box, grams, intact
@@ -139,4 +140,4 @@ def test_near_means_one_edit():
 
 
 def test_an_addition_of_a_later_version_is_skipped():
-    assert decode_additions(encode([TAG, {"seal_count": 2, "set_point": 4}])) == Additions(seal_count=2)
+    assert decode_additions(encode([ADDITIONS_TAG, {"seal_count": 2, "set_point": 4}])) == Additions(seal_count=2)

@@ -5,6 +5,7 @@ import pytest
 from comity._contracts.declaration import consignment
 from comity._contracts.escort.account import account_of, balance_of
 from comity._contracts.escort.record import movement_key
+from comity._contracts.escort.record_parts import UnloadingDifference
 from comity._contracts.escort.rules import bookings, invariants, mass, quantities, settlement
 from comity._contracts.escort.rules.findings import open_finding
 from comity._contracts.escort.rules.order import movements_of
@@ -136,7 +137,9 @@ def test_only_the_receiving_sides_weighing_in_custody_makes_the_count_final(at, 
     ],
 )
 def test_a_loss_moves_only_to_declared_goods_aboard_that_were_found_short(ucr, hs, lost):
-    record = two_lots("handed_over", removed=(removal(3, "lost"),), extension={"found": ((ucr, hs, 3 * T, False),)})
+    record = two_lots(
+        "handed_over", removed=(removal(3, "lost"),), extension={"found": (UnloadingDifference(ucr, hs, 3 * T, False),)}
+    )
     assert {
         each.ucr: each.mass_g for each in after_rule(mass.assign_losses, record).timeline.supplement.removed
     } == lost

@@ -155,7 +155,7 @@ def test_a_new_time_of_crossing_keeps_the_liable_parties_on_each_side_of_it(cros
 def test_goods_that_came_back_were_abroad_for_a_time():
     draft = ruled(movement("handed_over"), "returned")
     assert liable(draft) == [STEPPE, SILK, STEPPE]
-    assert draft.extension.handed_over[:2] == (ABROAD, SILK)
+    assert draft.extension.handed_over.fields()[:2] == (ABROAD, SILK)
 
 
 def test_a_denied_handover_is_void_and_leaves_the_present_carrier_liable():

@@ -3,7 +3,8 @@
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.escort.timeline import Removal, Supplement, _decode_supplement, encode_supplement
+from comity._contracts.escort.encoding import _decode_supplement, encode_supplement
+from comity._contracts.escort.timeline import Removal, Supplement
 from comity._contracts.queries.allowed_actions import schema_name
 from comity._contracts.reference.json_schema import payload_schemas
 from comity._ledger.cbor import decode
