@@ -93,7 +93,7 @@ class Context:
     record: Any = None
     # A guard's explanation of a rejection: the field, what was expected, what was found. Never stored in the state.
     detail: str | None = None
-    # Other records that a guard has loaded, cached for later guards and the effect.
+    # What a guard has loaded or computed, for later guards and the effect, as in `contracts.escort.rules.definition`.
     looked_up: Any = None
 
 

@@ -3,8 +3,8 @@
 There is one rule set. A version is a list of flags (`contracts.escort.versions`), and each rule asks for its flag where
 it applies. Only versions 4 and 5 run the modules `superseded_*`, so that their blocks replay.
 
-To follow a statement, begin at its row in `events`. The row names its senders, its guards and its change. The change is
-made on a working copy (`draft`), which a guard can examine (`result_checks`) before `commit` turns it into the record.
+To follow a statement, begin at its row in `events`. The row names its senders, its guards and its change. `definition`
+says in which order they run.
 
 Four mechanisms take the place of special cases:
 

@@ -1,7 +1,7 @@
 """The table of events: for each, its phases, its senders, its guards in order, its change and where it may lead.
 
-`terminals` divides a row's terminals into customs lanes and yards. The order of the rows and of the guards is part of a
-released version.
+`terminals` divides a row's terminals into customs lanes and yards. The rows of one event stand together. The
+order of a row's guards is part of a released version. `definition` says how its guards, result checks and change run.
 """
 
 from __future__ import annotations
@@ -80,12 +80,11 @@ from comity._contracts.kernel.machine import (
     Context,
     Effect,
     Guard,
-    Side,
 )
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.tables import SAME, senders_on
 
 Change = Callable[[Context, MovementDraft], None]
-SAME = ""  # as a target: the phase does not change
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -102,19 +101,26 @@ class Event:
     also_to: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # further targets from single phases
 
 
-def _senders(side: Side, *roles: str) -> tuple[AllowedSender, ...]:
-    return tuple(AllowedSender(role, side) for role in roles)
-
-
 _OPEN = (PLANNED, *JOURNEY, ENDED)
 _ALL = (*_OPEN, CLOSED)
-_ANY_CUSTOMS = _senders(by.either, OFFICER, SYSTEM, TERMINAL)
+_ANY_CUSTOMS = senders_on(by.either, OFFICER, SYSTEM, TERMINAL)
 _WITHDRAWS_OFFER = {OFFERED: (DEPARTING,)}  # a changed load must be offered again
 
 
 def events(rules: Rules) -> Iterator[Event]:
     """Yield the rows of one version."""
-    for stage in (_departure, _border, _destination, _stops, _mechanisms, _reports_and_rulings, _late_statements):
+    stages = (
+        _departure,
+        _border,
+        _acceptance,
+        _dispute,
+        _destination,
+        _stops,
+        _mechanisms,
+        _notes,
+        _reports_and_rulings,
+    )
+    for stage in stages:
         yield from stage(rules)
 
 
@@ -248,6 +254,10 @@ def _border(rules: Rules) -> Iterator[Event]:
         change=handover.offer,
         to=(OFFERED, *only_if(rules.late_handover_counts, RECEIVED, CLOSED)),
     )
+
+
+def _acceptance(rules: Rules) -> Iterator[Event]:
+    """A gate may have been offline, so its statement can arrive after the movement has left the phase `OFFERED`."""
     yield Event(
         name="accept",
         phases=(OFFERED,),
@@ -256,6 +266,27 @@ def _border(rules: Rules) -> Iterator[Event]:
         change=handover.accept,
         to=(SAME, RECEIVED, CLOSED),
     )
+    counts_late = rules.late_handover_counts
+    yield Event(
+        name="accept",
+        phases=(DEPARTING,),
+        senders=by.RECEIVING,
+        guards=(
+            terminal_is_on_route,
+            handover.acceptance_was_delayed if counts_late else version_4.gate_was_offline,
+            *_lines_exist(rules),
+        ),
+        change=handover.accept,
+        to=(SAME, *only_if(counts_late, OFFERED, RECEIVED, CLOSED)),
+    )
+    if counts_late:
+        yield Event(
+            name="accept",
+            phases=(PLANNED, RECEIVED, RETURNING, ENDED, CLOSED),
+            senders=by.RECEIVING,
+            guards=(terminal_is_on_route, handover.acceptance_was_delayed, *_lines_exist(rules)),
+            change=handover.accept,
+        )
     yield Event(
         name="accept_with_differences",
         phases=(OFFERED,),
@@ -263,6 +294,18 @@ def _border(rules: Rules) -> Iterator[Event]:
         guards=(terminal_is_on_route, guards.lines_exist),
         change=handover.accept,
     )
+    if counts_late:
+        yield Event(
+            name="accept_with_differences",
+            phases=(PLANNED, DEPARTING, RECEIVED, RETURNING, ENDED, CLOSED),
+            senders=by.RECEIVING,
+            guards=(terminal_is_on_route, handover.acceptance_was_delayed, guards.lines_exist),
+            change=handover.accept,
+            also_to={DEPARTING: (OFFERED,)},
+        )
+
+
+def _dispute(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="refuse_handover",
         phases=(OFFERED,),
@@ -365,7 +408,7 @@ def _stops(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="incident",
         phases=JOURNEY,
-        senders=(*devices, *_senders(guards.near, TERMINAL, OFFICER)),
+        senders=(*devices, *senders_on(guards.near, TERMINAL, OFFICER)),
         guards=(guards.reporter_may_know,),
         change=stops.incident,
         to=(SAME, ENDED),
@@ -373,7 +416,7 @@ def _stops(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="resume",
         phases=JOURNEY,
-        senders=_senders(
+        senders=senders_on(
             guards.custody_or_holds_it if rules.each_side_lifts_own_stop else guards.custody_or_stopped_it, OFFICER
         ),
         guards=(
@@ -422,7 +465,7 @@ def _stops(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="undo",
         phases=_ALL,
-        senders=_senders(guards.decided_last, OFFICER),
+        senders=senders_on(guards.decided_last, OFFICER),
         guards=(
             reason_is_given,
             guards.decision_can_be_undone,
@@ -449,7 +492,19 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
         ),
         change=reports.read,
     )
-    yield _answer(rules, _OPEN)
+    yield Event(
+        name="answer",
+        phases=_ALL if rules.answers_after_closing else _OPEN,
+        senders=by.OFFICER_OF_EITHER,
+        guards=(
+            reason_is_given,
+            guards.findings_can_be_answered,
+            *only_if(rules.dismissal_needs_second_source, second_answer_is_by_another),
+            *only_if(rules.vehicle_has_own_mass, vehicle_can_explain_it),
+            *_result_is_sound(rules),
+        ),
+        change=answers.answer,
+    )
     yield Event(
         name="amend",
         phases=_OPEN,
@@ -468,17 +523,20 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="consent",
         phases=_OPEN,
-        senders=_senders(guards.nominee, CARRIER, DECLARANT, *only_if(rules.terminal_may_be_liable, TERMINAL)),
+        senders=senders_on(guards.nominee, CARRIER, DECLARANT, *only_if(rules.terminal_may_be_liable, TERMINAL)),
         guards=(*only_if(rules.terminal_may_be_liable, terminal_is_on_route), ruling_guards.signature_is_current),
         change=amendments.consent,
     )
+
+
+def _notes(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="note",
         phases=_ALL,
         senders=_ANY_CUSTOMS,
         guards=(
             guards.note_refers_to_what_exists,
-            *only_if(is_general, guards.recovery_can_begin),
+            *only_if(rules.general_events_suffice, guards.recovery_can_begin),
             *only_if(rules.protects_notes, sender_may_settle_note, sender_is_not_the_suspect, officer_records_lift),
         ),
         change=reports.note,
@@ -501,22 +559,6 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
         )
 
 
-def _answer(rules: Rules, phases: tuple[str, ...]) -> Event:
-    return Event(
-        name="answer",
-        phases=phases,
-        senders=by.OFFICER_OF_EITHER,
-        guards=(
-            reason_is_given,
-            guards.findings_can_be_answered,
-            *only_if(rules.dismissal_needs_second_source, second_answer_is_by_another),
-            *only_if(rules.vehicle_has_own_mass, vehicle_can_explain_it),
-            *_result_is_sound(rules),
-        ),
-        change=answers.answer,
-    )
-
-
 def _reports_and_rulings(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="position",
@@ -524,19 +566,6 @@ def _reports_and_rulings(rules: Rules) -> Iterator[Event]:
         senders=by.TRUCKS,
         guards=(guards.report_is_timely,),
         effect=reports.position,
-    )
-    counts_late = rules.late_handover_counts
-    yield Event(
-        name="accept",
-        phases=(DEPARTING,),
-        senders=by.RECEIVING,
-        guards=(
-            terminal_is_on_route,
-            handover.acceptance_was_delayed if counts_late else version_4.gate_was_offline,
-            *_lines_exist(rules),
-        ),
-        change=handover.accept,
-        to=(SAME, *only_if(counts_late, OFFERED, RECEIVED, CLOSED)),
     )
     yield Event(name="control", phases=_ALL, senders=_ANY_CUSTOMS, effect=lambda ctx: inspections.control(rules, ctx))
     yield Event(
@@ -563,25 +592,3 @@ def _ruled_masses_fit(rules: Rules) -> tuple[Guard, ...]:
         *only_if(rules.ruling_revises_crossing, ruled_masses.ruled_shares_fit),
         *only_if(rules.tracks_parts_of_load, ruled_masses.ruled_removals_fit(rules)),
     )
-
-
-def _late_statements(rules: Rules) -> Iterator[Event]:
-    """Yield the rows of events that arrive after the movement has left their usual phase."""
-    if rules.answers_after_closing:
-        yield _answer(rules, (CLOSED,))
-    if rules.late_handover_counts:
-        yield Event(
-            name="accept",
-            phases=(PLANNED, RECEIVED, RETURNING, ENDED, CLOSED),
-            senders=by.RECEIVING,
-            guards=(terminal_is_on_route, handover.acceptance_was_delayed, *_lines_exist(rules)),
-            change=handover.accept,
-        )
-        yield Event(
-            name="accept_with_differences",
-            phases=(PLANNED, DEPARTING, RECEIVED, RETURNING, ENDED, CLOSED),
-            senders=by.RECEIVING,
-            guards=(terminal_is_on_route, handover.acceptance_was_delayed, guards.lines_exist),
-            change=handover.accept,
-            also_to={DEPARTING: (OFFERED,)},
-        )

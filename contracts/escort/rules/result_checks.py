@@ -1,4 +1,4 @@
-"""The guards that examine what a statement would make of the movement, before it is committed."""
+"""The guards that examine what a statement would make of the movement, before it is committed (see `definition`)."""
 
 from __future__ import annotations
 

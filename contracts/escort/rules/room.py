@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Sequence
+from enum import IntEnum
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -30,31 +31,52 @@ from comity._contracts.registry.firms import exceeds_share, firms_among, is_firm
 
 MAX_SHARED_INCIDENTS = 128
 MAX_SHARED_SEALS = 128  # with those that have been replaced
-_EXPENDABLE = 0  # the weight of an entry that can be dropped without a trace
 
 _Entries = tuple[Any, ...]
 
 
+class Weight(IntEnum):
+    """What is lost with an entry. Of one signer's entries, the lightest is dropped first."""
+
+    EXPENDABLE = 0  # nothing: its signer has an earlier and a later one of its kind, or it never counts
+    ORDINARY = 1
+    ADVERSE = 2  # a confirmed finding, or an incident that stopped the truck
+    AWAITING_SECOND_SOURCE = 3
+    OPEN_FINDING = 4  # it keeps the truck blocked
+
+
+class _ClaimToStay(NamedTuple):
+    """An entry's claim to stay in a full list. Earlier fields count first, and the lowest claim is dropped."""
+
+    is_pinned: bool
+    leaves_a_gap: bool  # it is not expendable
+    is_within_half: bool  # its group, which is the firms or customs, has kept to half of the list
+    scarcity: int  # the number of its signer's entries, negated
+    weight: Weight
+    position: int  # the older goes first
+
+
 class BoundedList(NamedTuple):
-    """A list to which firms can add. Of one signer's entries, that with the lowest weight is dropped first."""
+    """A list to which firms can add."""
 
     name: str
     limit: int
     read: Callable[[MovementDraft], _Entries]
     write: Callable[[MovementDraft, _Entries], None]
-    weigh: Callable[[MovementDraft, _Entries], list[int]] = lambda draft, entries: [_EXPENDABLE] * len(entries)
+    weigh: Callable[[MovementDraft, _Entries], list[Weight]] = lambda draft, entries: [Weight.EXPENDABLE] * len(entries)
     signer: Callable[[Any], str] = attrgetter("by")
     pinned: Callable[[MovementDraft], _Entries] = lambda draft: ()
 
 
-def _first_and_last(kinds: Sequence[Hashable]) -> list[int]:
-    """Give the weight 1 to the first and the last entry of each kind, and none to those between them."""
+def _first_and_last(kinds: Sequence[Hashable]) -> list[Weight]:
+    """Keep the first and the last entry of each kind. Those between them are expendable."""
     last = {kind: position for position, kind in enumerate(kinds)}
     first = {kind: position for position, kind in reversed(list(enumerate(kinds)))}
-    return [int(position in (first[kind], last[kind])) for position, kind in enumerate(kinds)]
+    kept = {*first.values(), *last.values()}
+    return [Weight.ORDINARY if position in kept else Weight.EXPENDABLE for position in range(len(kinds))]
 
 
-def _weigh_steps(draft: MovementDraft, steps: Sequence[Step]) -> list[int]:
+def _weigh_steps(draft: MovementDraft, steps: Sequence[Step]) -> list[Weight]:
     return _first_and_last([(each.by, each.what, each.state, bool(each.void)) for each in steps])
 
 
@@ -64,27 +86,30 @@ def _pinned_steps(draft: MovementDraft) -> tuple[Step, ...]:
     return (*draft.timeline.steps[: MAX_STEPS_KEPT // 2], *stops, draft.timeline.steps[-1])
 
 
-def _weigh_readings(draft: MovementDraft, readings: Sequence[Reading]) -> list[int]:
+def _weigh_readings(draft: MovementDraft, readings: Sequence[Reading]) -> list[Weight]:
     return _first_and_last(
         [(each.by, each.event, bool(each.mass_g), bool(each.tare_g), bool(each.quantities)) for each in readings]
     )
 
 
-def _weigh_findings(draft: MovementDraft, findings: Sequence[Finding]) -> list[int]:
+def _weigh_findings(draft: MovementDraft, findings: Sequence[Finding]) -> list[Weight]:
     """None is expendable. A dismissed one goes first, and an open one last, so that the truck stays blocked."""
     awaiting = draft.additions.awaiting_second
-    weights = {"": 4, CONFIRMED: 2}
-    return [3 if each.number in awaiting else weights.get(each.verdict, 1) for each in findings]
+    weights = {"": Weight.OPEN_FINDING, CONFIRMED: Weight.ADVERSE}
+    return [
+        Weight.AWAITING_SECOND_SOURCE if each.number in awaiting else weights.get(each.verdict, Weight.ORDINARY)
+        for each in findings
+    ]
 
 
 def _kind_of(report: IncidentReport) -> Hashable:
     return report.by, report.code, report.seal, report.vehicle
 
 
-def _weigh_incidents(draft: MovementDraft, reports: Sequence[IncidentReport]) -> list[int]:
+def _weigh_incidents(draft: MovementDraft, reports: Sequence[IncidentReport]) -> list[Weight]:
     weights = _first_and_last([*map(_kind_of, reports)])
     stops = (each.consequence != incidents.SAME for each in reports)
-    return [2 * weight if is_stop else weight for weight, is_stop in zip(weights, stops, strict=True)]
+    return [Weight.ADVERSE if is_stop and weight else weight for weight, is_stop in zip(weights, stops, strict=True)]
 
 
 def _in_timeline(name: str, limit: int, **traits: Any) -> BoundedList:
@@ -118,7 +143,7 @@ BOUNDED_LISTS = (
         MAX_SHARED_SEALS,
         read=attrgetter("seals"),
         write=lambda draft, entries: None,  # a guard keeps them within the limit
-        weigh=lambda draft, seals: [1] * len(seals),
+        weigh=lambda draft, seals: [Weight.ORDINARY] * len(seals),
     ),
     BoundedList(
         "sightings",
@@ -148,7 +173,7 @@ def overused_list(ctx: Context, draft: MovementDraft) -> str | None:
 def _counted_signers(draft: MovementDraft, bounded: BoundedList) -> list[str]:
     entries = bounded.read(draft)
     weighed = zip(entries, bounded.weigh(draft, entries), strict=True)
-    return [bounded.signer(entry) for entry, weight in weighed if weight != _EXPENDABLE]
+    return [bounded.signer(entry) for entry, weight in weighed if weight != Weight.EXPENDABLE]
 
 
 def _is_needless_repeat(draft: MovementDraft) -> bool:
@@ -169,6 +194,12 @@ def trim_lists(draft: MovementDraft) -> None:
 
 
 def _position_to_drop(draft: MovementDraft, bounded: BoundedList, entries: _Entries) -> int:
+    """Return the position of the entry with the lowest claim to stay.
+
+    For example, a list of 64 readings gets a 65th. A lane has signed 40, and a yard 25. If both have weighed the truck
+    many times, the lane's second weighing goes: it is expendable, and customs have more than half. If only the yard has
+    repeated itself, the yard's second one goes. If neither has, the lane loses its oldest reading.
+    """
     signers = [bounded.signer(each) for each in entries]
     counts = Counter(signers)
     firms = firms_among(draft.working, signers)
@@ -176,9 +207,15 @@ def _position_to_drop(draft: MovementDraft, bounded: BoundedList, entries: _Entr
     weights = bounded.weigh(draft, entries)
     pinned = set(bounded.pinned(draft))
 
-    def precedence(position: int) -> tuple[int, ...]:
+    def claim(position: int) -> _ClaimToStay:
         signer, weight = signers[position], weights[position]
-        is_within_half = (signer in firms) != firms_have_more
-        return entries[position] in pinned, weight != _EXPENDABLE, is_within_half, -counts[signer], weight, position
+        return _ClaimToStay(
+            is_pinned=entries[position] in pinned,
+            leaves_a_gap=weight != Weight.EXPENDABLE,
+            is_within_half=(signer in firms) != firms_have_more,
+            scarcity=-counts[signer],
+            weight=weight,
+            position=position,
+        )
 
-    return min(range(len(entries)), key=precedence)
+    return min(range(len(entries)), key=claim)

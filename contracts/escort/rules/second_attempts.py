@@ -2,6 +2,13 @@
 
 A refusal names a trip. If that trip gives up its goods, only the trucks that load afterwards can have them. A
 certificate shows no other trip, so each movement stores these predecessors itself. The refusal may be recorded later.
+
+The export has a row with its given-up trips. Each has a count of *successors*: the trucks that name it as a predecessor
+and still have goods of that export. For example:
+
+1. Truck A starts, and turns back. The row is `{A: 0}`.
+2. Truck B is loaded. It stores A as a predecessor, and the row is `{A: 1}`. A refusal of A may now concern B too.
+3. A's return is undone. A stays in the row, because B may have its goods. Without a successor it would leave.
 """
 
 from __future__ import annotations
@@ -26,6 +33,8 @@ from comity._contracts.escort.timeline import (
 
 MAX_GIVEN_UP_TRIPS = 64  # for one export
 
+_SuccessorCounts = dict[str, int]  # by the MRN of a given-up trip
+
 
 def follow_goods(draft: MovementDraft) -> None:
     """Note the goods that this statement gives up, and those that it may take on again."""
@@ -38,11 +47,11 @@ def follow_goods(draft: MovementDraft) -> None:
     for ucr in before | after:
         absent = Lot(ucr, place=TAKEN_OFF)
         stored = given_up_trips(draft.working, ucr)
-        trips = dict(stored)
-        _follow_other_trips(draft, before.get(ucr, absent), after.get(ucr, absent), trips)
-        _list_own_trip(draft, before.get(ucr, absent), after.get(ucr, absent), trips)
-        if trips != stored:
-            store_given_up_trips(draft.working, ucr, trips)
+        successors = dict(stored)
+        _follow_other_trips(draft, before.get(ucr, absent), after.get(ucr, absent), successors)
+        _list_own_trip(draft, before.get(ucr, absent), after.get(ucr, absent), successors)
+        if successors != stored:
+            store_given_up_trips(draft.working, ucr, successors)
 
 
 def _has_goods(timeline: Timeline, lot: Lot) -> bool:
@@ -50,19 +59,19 @@ def _has_goods(timeline: Timeline, lot: Lot) -> bool:
     return lot.booked != FREE or (lot.place == ABOARD and timeline.milestone in (states.LOADED, states.SEALED))
 
 
-def _follow_other_trips(draft: MovementDraft, before: Lot, after: Lot, trips: dict[str, int]) -> None:
-    tags = {other: trip_tag(after.ucr, other) for other in trips if other != draft.plan.mrn}
+def _follow_other_trips(draft: MovementDraft, before: Lot, after: Lot, successors: _SuccessorCounts) -> None:
+    tags = {other: trip_tag(after.ucr, other) for other in successors if other != draft.plan.mrn}
     had_goods = _has_goods(draft.before, before)
     has_goods = _has_goods(draft.timeline, after)
     # The start counts, because the other trip's end may be recorded only after its goods are on this truck.
     is_loading = draft.before.phase == PLANNED and draft.event in ("load", "seal", "start")
     has_grown = draft.event == "amend" and after.mass_g > before.mass_g
-    counted = draft.additions.predecessors if had_goods else ()
+    named_before = draft.additions.predecessors if had_goods else ()
     if tags and has_goods and (is_loading or has_grown or not had_goods):
         draft.amend_additions(predecessors=tuple(sorted({*draft.additions.predecessors, *tags.values()})))
-    to_count = draft.additions.predecessors if has_goods else ()
+    named_now = draft.additions.predecessors if has_goods else ()
     for other, tag in tags.items():
-        trips[other] = max(0, trips[other] + (tag in to_count) - (tag in counted))
+        successors[other] = max(0, successors[other] + (tag in named_now) - (tag in named_before))
 
 
 def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
@@ -72,23 +81,23 @@ def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
     return lot.place in (TAKEN_OFF, MISSING) or (lot.place == ABOARD and is_going_home)
 
 
-def _list_own_trip(draft: MovementDraft, before: Lot, after: Lot, trips: dict[str, int]) -> None:
+def _list_own_trip(draft: MovementDraft, before: Lot, after: Lot, successors: _SuccessorCounts) -> None:
     mrn = draft.plan.mrn
     if not _is_given_up(draft, draft.timeline, after):
         # An end, such as an abort on the way home, need not say where the goods are. So no end clears a trip.
         goes_on = draft.timeline.phase not in (ENDED, CLOSED)
-        if goes_on and trips.get(mrn) == 0:  # no other truck has loaded meanwhile
-            del trips[mrn]
+        if goes_on and successors.get(mrn) == 0:  # no other truck has loaded meanwhile
+            del successors[mrn]
         return
-    if mrn in trips or _is_given_up(draft, draft.before, before):
+    if mrn in successors or _is_given_up(draft, draft.before, before):
         return
     named = {each for declared in draft.declaration(after.ucr).all_imports for each in declared.movements or ()}
     # Plans change every day, and the importing side has not seen a truck that never started.
     if draft.before.phase == PLANNED and mrn not in named:
         return
-    if len(trips) >= MAX_GIVEN_UP_TRIPS:
-        del trips[min(trips, key=named.__contains__)]
-    trips[mrn] = 0
+    if len(successors) >= MAX_GIVEN_UP_TRIPS:
+        del successors[min(successors, key=named.__contains__)]
+    successors[mrn] = 0
 
 
 def partly_unloaded_refusal(draft: MovementDraft) -> str | None:
