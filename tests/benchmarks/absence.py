@@ -42,7 +42,7 @@ from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.ordering.raft_store import membership_from_bytes, membership_to_bytes
-from comity._nodes.validator.statesync import fetch, serve
+from comity._nodes.validator.statesync import serve
 from comity._nodes.validator.storage.install_snapshot import install_staged_snapshot
 from tests.benchmarks.catching_up import latencies, progress
 from tests.benchmarks.crossings_ledger import make_crossings_ledger
@@ -56,6 +56,7 @@ from tests.support.harnesses.validator_processes import (
     wait_ready,
 )
 from tests.support.load.long_ledger import copy_ledger, make_long_ledger
+from tests.support.nodes.builders import make_fetcher
 
 WAYS = ("increment", "whole")
 TIMEOUT_S = 1800.0
@@ -84,7 +85,7 @@ async def _come_back(data: Path, away: Path, config_path: Path, chain: Chain, st
     def builder(over: Store, kind: type[SnapshotBuilder] = SnapshotBuilder) -> SnapshotBuilder:
         return kind(over, [identity.policy], identity.genesis, state_root, index_keys)
 
-    caught = fetch.SnapshotFetcher(
+    caught = make_fetcher(
         data,
         open_store=environment.open_staging,
         make_builder=builder,

@@ -15,11 +15,11 @@ from comity._ledger.tlog.membership import Step, StepAction
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.membership.roster import Roster, configuration_of
 from comity._nodes.validator.metrics import Metrics
-from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.transport import codec as wire
 from tests.nodes.validator.membership.roster_support import Log
 from tests.support.harnesses.memory_validators import HandClock
+from tests.support.nodes.builders import make_ordering
 from tests.support.waiting import until
 
 FOLLOWER, LEADER = "kz-kgd-2", "cn-gacc-1"
@@ -42,7 +42,7 @@ class Follower:
         self.clock = StandingClock(1_795_000_000_000)
         self.answers: list[Message] = []
         self.refused: list[str] = []
-        self.ordering = RaftOrdering(
+        self.ordering = make_ordering(
             Config(id=FOLLOWER, seed=1, authorise=self.roster.authorise),
             RaftStore(MemoryStore(), node=FOLLOWER, network=bytes(32), membership=membership),
             tick_ms=1_000_000,

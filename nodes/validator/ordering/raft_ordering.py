@@ -16,7 +16,7 @@ from __future__ import annotations
 import asyncio
 import collections
 from collections.abc import Callable, Sequence
-from concurrent.futures import Executor, ThreadPoolExecutor
+from concurrent.futures import Executor
 from hashlib import sha256
 
 import structlog
@@ -85,18 +85,21 @@ class RaftOrdering:
         send: Callable[[str, peer_pb2.Envelope], bool],
         metrics: Metrics,
         clock: Clock,
-        disk: Executor | None = None,
-        on_appended: Callable[[Sequence[Entry]], None] = lambda _: None,
-        promise: Callable[[], bytes | None] = lambda: None,
-        on_leadership: Callable[[], None] = lambda: None,
-        on_behind: Callable[[str, int], None] = lambda *_: None,
-        on_refused: Callable[[str, str], None] = lambda *_: None,
-        roster: Roster | None = None,
-        on_membership: Callable[[], None] = lambda: None,
-        peer_clocks: PeerClocks | None = None,
-        links: Links = dict,
+        disk: Executor,
+        on_appended: Callable[[Sequence[Entry]], None],
+        promise: Callable[[], bytes | None],
+        on_leadership: Callable[[], None],
+        on_behind: Callable[[str, int], None],
+        on_refused: Callable[[str, str], None],
+        roster: Roster | None,
+        on_membership: Callable[[], None],
+        peer_clocks: PeerClocks,
+        links: Links,
     ) -> None:
-        """`roster` tracks the membership changes in the log; `on_membership` is called when one takes effect."""
+        """`roster` tracks the membership changes in the log; `on_membership` is called when one takes effect.
+
+        Nothing has a default, so that no caller can leave out a safety check by forgetting it.
+        """
         self._node = RawNode(config, store)
         self._store = store
         self._membership: Membership = self._node.status().membership
@@ -109,7 +112,7 @@ class RaftOrdering:
         self._source = EntrySource(self._node, send, links, clock)
         self._metrics = metrics
         self._clock = clock
-        self._peer_clocks = peer_clocks or PeerClocks(clock)
+        self._peer_clocks = peer_clocks
         # Leaders that are being ignored: until when, and why.
         self._silenced: dict[str, tuple[float, str]] = {}
         self._on_refused = on_refused
@@ -140,7 +143,7 @@ class RaftOrdering:
         self.not_leading.set()
         self._term = self._node.status().term
         self.disk_health = DiskHealth(clock)
-        self._disk = disk or ThreadPoolExecutor(1, thread_name_prefix="raft-disk")
+        self._disk = disk
         self._ticks: asyncio.Task[None] | None = None
         self._compactable = 0
         self._last_ack: tuple[str, int, int] | None = None

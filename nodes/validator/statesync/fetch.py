@@ -134,12 +134,12 @@ class SnapshotFetcher:
         executor: Executor,
         writer: Executor,
         files: DataFiles,
-        policies: Callable[[], Sequence[Policy]] | None = None,
-        recovering: Callable[[], bool] = lambda: False,
-        execute_again: Callable[[Chain], None] | None = None,
-        own_store: Store | None = None,
-        make_increment: Callable[[Store], SnapshotBuilder] | None = None,
-        summaries: SummaryDownload | None = None,
+        policies: Callable[[], Sequence[Policy]] | None,
+        recovering: Callable[[], bool],
+        execute_again: Callable[[Chain], None] | None,
+        own_store: Store | None,
+        make_increment: Callable[[Store], SnapshotBuilder] | None,
+        summaries: SummaryDownload | None,
     ) -> None:
         """Set up the download; nothing is fetched until `need` is called.
 
@@ -148,6 +148,8 @@ class SnapshotFetcher:
         beyond the newest final checkpoint are then accepted if `execute_again` does not raise. `own_store` is the store
         of ``own``, and `make_increment` creates the builder for increments to it; without both, only full snapshots are
         fetched. With `summaries`, the old entries are left out if possible.
+
+        Nothing has a default, so that no caller can leave out a safety check by forgetting it.
         """
         self._summaries = summaries
         self._own_store = own_store

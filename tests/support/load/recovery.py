@@ -30,9 +30,9 @@ from comity._nodes.validator.indexes.recent import RecentMovements
 from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.ordering.raft_store import membership_from_bytes, membership_to_bytes
 from comity._nodes.validator.statesync import backfill, serve, summary_keeper
-from comity._nodes.validator.statesync.fetch import SnapshotFetcher
 from comity._nodes.validator.statesync.summary_fetch import SummaryDownload
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING
+from tests.support.nodes.builders import make_fetcher
 
 SENDER = "sender"
 
@@ -129,7 +129,7 @@ async def _measure(
         ).refresh()
         download = SummaryDownload(genesis, environment.open_staging, sender.fetch, lambda: policies, executor)
     summarising_s, began_s = time.process_time() - began_s, time.process_time()
-    fetcher = SnapshotFetcher(
+    fetcher = make_fetcher(
         folder,
         open_store=environment.open_staging,
         make_builder=lambda staging: SnapshotBuilder(staging, policies, genesis, b"", index_keys),

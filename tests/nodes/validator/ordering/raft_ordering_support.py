@@ -17,6 +17,7 @@ from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from tests.support.harnesses.memory_validators import HandClock
+from tests.support.nodes.builders import make_ordering
 from tests.support.waiting import PATIENCE_S, until
 
 CLOCK = HandClock(1_795_000_000_000)
@@ -50,7 +51,7 @@ class OrderingGroup:
         self.nodes: dict[str, RaftOrdering] = {}
         self.cut: set[str] = set()
         for name, disk in disks.items():
-            self.nodes[name] = RaftOrdering(
+            self.nodes[name] = make_ordering(
                 Config(id=name, seed=1, election_timeout_ticks=5, heartbeat_ticks=1, applied=applied),
                 RaftStore(disk, node=name, network=bytes(32), membership=membership),
                 tick_ms=5,

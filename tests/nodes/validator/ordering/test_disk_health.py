@@ -18,6 +18,7 @@ from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.disk_health import SLOW_SYNC_S, STUCK_S, TRANSFER_INTERVAL_S, DiskHealth
 from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
+from tests.support.nodes.builders import make_ordering
 from tests.support.waiting import PATIENCE_S
 
 
@@ -94,7 +95,7 @@ class SlowDisk(MemoryStore):
 
 async def ordering_over(disk: SlowDisk) -> RaftOrdering:
     membership = Membership(Configuration({"a-1": "a"}))
-    ordering = RaftOrdering(
+    ordering = make_ordering(
         Config(id="a-1", seed=1, election_timeout_ticks=5, heartbeat_ticks=1),
         RaftStore(disk, node="a-1", network=bytes(32), membership=membership),
         tick_ms=5,

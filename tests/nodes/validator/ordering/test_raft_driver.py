@@ -26,9 +26,9 @@ from comity._consensus.errors import DropReason
 from comity._ledger.store.interface import MemoryStore, StoreUnavailable
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.ordering import raft_ordering
-from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore, membership_change_count
 from comity._nodes.validator.transport import codec as wire
+from tests.support.nodes.builders import make_ordering
 
 VOTERS = Membership(Configuration({"a": "kz", "b": "cn"}))
 ENTRIES = [Entry(1, index, EntryType.NORMAL, b"data") for index in range(1, 5)]
@@ -57,7 +57,9 @@ def driver(parts, store, monkeypatch):
     names += ["on_appended", "on_leadership", "on_behind", "on_refused", "on_membership"]
     with ThreadPoolExecutor(1) as thread:
         parts.disk.submit.side_effect = thread.submit
-        yield RaftOrdering(Config(id="a", seed=1), store, tick_ms=100, **{name: getattr(parts, name) for name in names})
+        yield make_ordering(
+            Config(id="a", seed=1), store, tick_ms=100, **{name: getattr(parts, name) for name in names}
+        )
 
 
 async def handle(driver, **ready):

@@ -32,9 +32,9 @@ from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering import raft_ordering as ordering_module
 from comity._nodes.validator.ordering.blocks import block_proposer, block_time_ms, encode_block
 from comity._nodes.validator.ordering.interface import NotLeading
-from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, CountingDisk, OrderingGroup, group, taken
+from tests.support.nodes.builders import make_ordering
 from tests.support.waiting import PATIENCE_S, until
 
 ALONE = Membership(Configuration({"a-1": "a"}))
@@ -274,7 +274,7 @@ async def test_entries_after_a_hung_write_do_not_count_as_the_leaders_offence() 
     roster: Any = SimpleNamespace(
         offered=offered, appended=lambda _: False, in_force=lambda _: None, record=lambda _: False
     )
-    node = RaftOrdering(
+    node = make_ordering(
         Config(id="a-1", seed=1),
         RaftStore(CountingDisk(), node="a-1", network=bytes(32), membership=PAIR),
         tick_ms=1000,

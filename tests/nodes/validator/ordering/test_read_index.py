@@ -17,6 +17,7 @@ from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity._nodes.validator.transport import codec as wire
 from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, CountingDisk, OrderingGroup, group, taken
+from tests.support.nodes.builders import make_ordering
 from tests.support.waiting import PATIENCE_S, until
 
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
@@ -160,7 +161,7 @@ async def test_a_read_response_from_before_a_restart_matches_no_later_read() -> 
         return True
 
     async def asked(seed: int) -> tuple[RaftOrdering, asyncio.Task[None], asyncio.Task[int], bytes]:
-        node = RaftOrdering(
+        node = make_ordering(
             Config(id="a-1", seed=seed),
             RaftStore(disk, node="a-1", network=bytes(32), membership=FOUR),
             tick_ms=1_000_000,

@@ -28,6 +28,7 @@ from comity._nodes.validator.storage.install_snapshot import LEDGER, ORDER_BASE,
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
 from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.snapshots import make_builder
+from tests.support.nodes.builders import make_fetcher
 from tests.support.waiting import until
 
 NETWORK = bytes(32)
@@ -109,7 +110,7 @@ def make_catch_up(
     policies: Callable[[], Sequence[Policy]] | None = None,
     **more: Any,
 ) -> SnapshotFetcher:
-    return SnapshotFetcher(
+    return make_fetcher(
         data,
         open_store=open_store,
         make_builder=lambda store: make_builder(world, store),

@@ -16,6 +16,7 @@ from comity._nodes.validator.statesync.fetch import INCONSISTENT, INCREMENT, LED
 from comity._nodes.validator.storage.install_snapshot import UNCONFIRMED
 from comity._nodes.validator.transport.fetching import PeerFailed
 from tests.nodes.validator.statesync.scripted_peers_support import answering, stream
+from tests.support.nodes.builders import make_fetcher
 
 DESCRIPTOR = SnapshotDescriptor(256, 1, 9, bytes(32), b"note", (), b"")
 BEGINNING = {"beginning": {"descriptor": DESCRIPTOR.encode()}}
@@ -38,7 +39,7 @@ def make(parts, tmp_path):
     def make(**changes):
         names = ("open_store", "make_builder", "own", "fetch", "decode_membership", "files", "summaries")
         given = {name: getattr(parts, name) for name in names} | changes
-        fetcher = fetch.SnapshotFetcher(
+        fetcher = make_fetcher(
             tmp_path, peers=lambda: ["peer"], authority="kz", authority_of={}, executor=None, writer=None, **given
         )
         fetcher._log = parts.log
