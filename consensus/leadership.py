@@ -90,15 +90,15 @@ class Leadership:
         self.progress: dict[str, Progress] = {}
         # The `match` indexes in the form that the commit rule takes, including our own persisted index.
         self._match: dict[str, int] = {raft.id: raft.log.stable_index}
-        self._update_followers(heard_tick=-1)
+        self._update_followers(received_tick=-1)
         # Votes count as responses in the first CheckQuorum round. No other response can arrive within a round trip,
         # and a candidate waits up to two time-outs for its votes. A leader that waited only one could win every
         # election over a slow link, and step down each time before it had replicated anything.
         for member in self.progress.keys() & voted:
-            self.progress[member].heard_tick = self._tick
+            self.progress[member].received_tick = self._tick
 
-    def _update_followers(self, heard_tick: int) -> None:
-        """Update the set of followers to the current membership. New ones count as last seen at `heard_tick`."""
+    def _update_followers(self, received_tick: int) -> None:
+        """Update the set of followers to the current membership. New ones count as last seen at `received_tick`."""
         raft, config = self._raft, self._raft.config
         recipients = raft.membership.members
         if raft.change_pending:
@@ -110,7 +110,9 @@ class Leadership:
             del self.progress[member], self._match[member]
         for member in sorted(recipients - self.progress.keys() - {raft.id}):
             self.progress[member] = Progress(
-                raft.log.last_index + 1, heard_tick, Inflights(config.max_inflight_messages, config.max_inflight_bytes)
+                raft.log.last_index + 1,
+                received_tick,
+                Inflights(config.max_inflight_messages, config.max_inflight_bytes),
             )
             self._match[member] = 0
             self.progress[member].catch_up_target = raft.log.last_index
@@ -147,11 +149,13 @@ class Leadership:
                 self.broadcast_heartbeat()
             self._reads.confirm()
         for member, progress in self.progress.items():
-            if self._tick - progress.told_tick >= raft.config.heartbeat_ticks:
+            if self._tick - progress.sent_tick >= raft.config.heartbeat_ticks:
                 self._send_heartbeat(member, progress)
 
     def _quorum_active(self) -> bool:
-        active = {member: progress.heard_tick >= self._round_start_tick for member, progress in self.progress.items()}
+        active = {
+            member: progress.received_tick >= self._round_start_tick for member, progress in self.progress.items()
+        }
         active[self._raft.id] = True
         return self._raft.membership.vote_result(active) is VoteResult.WON
 
@@ -169,7 +173,7 @@ class Leadership:
         self._on_commit()
 
     def silent_ticks(self, member: str) -> int:
-        return self._tick - max(self.progress[member].heard_tick, 0)
+        return self._tick - max(self.progress[member].received_tick, 0)
 
     # Proposals.
 
@@ -246,7 +250,7 @@ class Leadership:
         """Return whether the member has every entry that we had less than an election time-out ago (section 4.2.1)."""
         progress = self.progress[member]
         since = self._tick - self._raft.config.election_timeout_ticks
-        if progress.state is not ProgressState.REPLICATE or progress.heard_tick < since:
+        if progress.state is not ProgressState.REPLICATE or progress.received_tick < since:
             return False
         return progress.match >= self._raft.log.last_index or progress.caught_up_tick > max(since, -1)
 
@@ -263,7 +267,7 @@ class Leadership:
         self._append([encode_change(change)], EntryType.CONFIGURATION)
         raft.history.append(raft.log.last_index, after)
         raft.membership = after
-        self._update_followers(heard_tick=self._tick)
+        self._update_followers(received_tick=self._tick)
         self.broadcast_append()
 
     def _on_commit(self) -> None:
@@ -287,7 +291,7 @@ class Leadership:
     def _complete_change(self) -> None:
         """Finish a committed change: stop replicating to removed members, and step down if we are no longer a voter."""
         raft = self._raft
-        self._update_followers(heard_tick=self._tick)
+        self._update_followers(received_tick=self._tick)
         if raft.id in raft.membership.electors:
             return
         # Section 4.2.2. Hand over to the first voter with the full log, so that nobody waits for a time-out.
@@ -331,7 +335,7 @@ class Leadership:
         raft.send(
             Message(MessageType.HEARTBEAT, member, raft.id, raft.term, commit=commit, context=self._reads.context)
         )
-        progress.told_tick = self._tick
+        progress.sent_tick = self._tick
 
     def send_append(self, member: str, *, even_if_empty: bool = True) -> bool:
         """Send the follower's missing entries, as far as its window allows, and return whether a message was sent.
@@ -360,7 +364,7 @@ class Leadership:
         )
         if progress.state is ProgressState.REPLICATE and not progress.inflights:
             # An append also serves as a heartbeat, unless it may have to wait behind earlier ones.
-            progress.told_tick = self._tick
+            progress.sent_tick = self._tick
         size = sum([len(entry.data) for entry in entries])
         progress.sent(len(entries), previous + len(entries), size)
         progress.sent_commit = log.committed
@@ -388,7 +392,7 @@ class Leadership:
 
     def _send_snapshot(self, member: str, progress: Progress) -> bool:
         raft = self._raft
-        if progress.heard_tick < self._round_start_tick:
+        if progress.received_tick < self._round_start_tick:
             return False  # The follower is offline, so a snapshot would be wasted.
         try:
             snapshot = raft.log.snapshot()
@@ -411,7 +415,7 @@ class Leadership:
                 "acknowledges_unsent",
                 f"{member} responded for index {message.index}, but the log ends at {log.last_index}",
             )
-        progress.heard_tick = self._tick
+        progress.received_tick = self._tick
         if message.reject:
             hint = message.reject_hint
             if message.log_term > 0:
@@ -451,10 +455,10 @@ class Leadership:
         progress = self.progress.get(message.sender)
         if progress is None:
             return
-        progress.heard_tick = self._tick
+        progress.received_tick = self._tick
         progress.paused = False
         if message.context:
-            self._reads.heard(message.sender, message.context)
+            self._reads.acknowledged(message.sender, message.context)
             self._reads.confirm()
             self._begin_reads()
         if progress.match < self._raft.log.last_index or progress.state is ProgressState.PROBE:
@@ -536,7 +540,7 @@ class Leadership:
         """Hand over leadership as soon as a voter has the full log; a voter that lacks our entries could not win."""
         raft = self._raft
         most_recent_first = sorted(
-            raft.membership.electors - {raft.id}, key=lambda member: self.progress[member].heard_tick, reverse=True
+            raft.membership.electors - {raft.id}, key=lambda member: self.progress[member].received_tick, reverse=True
         )
         for member in most_recent_first:
             self._maybe_hand_over(member)
@@ -557,6 +561,6 @@ class Leadership:
         for progress in self.progress.values():
             if progress.state is ProgressState.REPLICATE:
                 floor = min(floor, progress.match)
-            elif progress.snapshot_index and progress.heard_tick >= active_since:
+            elif progress.snapshot_index and progress.received_tick >= active_since:
                 floor = min(floor, progress.snapshot_index)
         return floor

@@ -66,21 +66,21 @@ class Progress:
         "catch_up_start_tick",
         "catch_up_target",
         "caught_up_tick",
-        "heard_tick",
         "inflights",
         "match",
         "next",
         "paused",
         "pending_snapshot",
+        "received_tick",
         "sent_commit",
+        "sent_tick",
         "snapshot_index",
         "state",
-        "told_tick",
         "unsent_bytes",
         "waited_rounds",
     )
 
-    def __init__(self, next_index: int, heard_tick: int, inflights: Inflights) -> None:
+    def __init__(self, next_index: int, received_tick: int, inflights: Inflights) -> None:
         self.match = 0
         self.next = next_index
         self.state = ProgressState.PROBE
@@ -93,9 +93,9 @@ class Progress:
         # The last commit index sent to the follower.
         self.sent_commit = 0
         # The leader's tick at which it last sent a heartbeat, or an append that serves as one.
-        self.told_tick = -1
+        self.sent_tick = -1
         # The leader's tick at which it last received a response from the follower.
-        self.heard_tick = heard_tick
+        self.received_tick = received_tick
         # Catch-up rounds of a non-voter (section 4.2.1): the last log index when the current round began, the tick at
         # which it began, and the tick at which the last completed round began.
         self.catch_up_target = 0

@@ -186,7 +186,7 @@ class ReadIndexQueue:
         self._acknowledged_round[self._raft.id] = self._round
         return True
 
-    def heard(self, member: str, context: bytes) -> None:
+    def acknowledged(self, member: str, context: bytes) -> None:
         """Record a member's response to a heartbeat that carried `context`."""
         number = int.from_bytes(context, "big")
         if len(context) != _ROUND_BYTES or number > self._round:
@@ -199,8 +199,8 @@ class ReadIndexQueue:
         raft = self._raft
         if not self._confirming or self._confirming[-1].index > raft.log.committed:
             return
-        heard = {member: number >= self._round for member, number in self._acknowledged_round.items()}
-        if raft.membership.vote_result(heard) is not VoteResult.WON:
+        acknowledged = {member: number >= self._round for member, number in self._acknowledged_round.items()}
+        if raft.membership.vote_result(acknowledged) is not VoteResult.WON:
             return
         for request in self._confirming:
             self._waiting[request.asker] -= 1

@@ -159,12 +159,12 @@ class DataMark:
         name, index = output.name, found.resume[output.name]
         if self._store.meta(f"first/{name}") is None:
             self._store.set_meta(f"resume/{name}", index)
-        told = f"; out.{name} had delivered everything before entry {index}"
+        description = f"; out.{name} had delivered everything before entry {index}"
         if found.folders.get(name) != self._store.meta(f"settings/{name}"):
-            return told
+            return description
         # Other receivers drop a repeat by its id. A system that takes files from a folder often cannot.
         Outbox(self._store, name).skip_before(index)
-        return f"{told}, and writes those files again only after `comity connect replay`"
+        return f"{description}, and writes those files again only after `comity connect replay`"
 
     def loss(self) -> str:
         """Describe a loss that nobody has acknowledged, if there is one."""

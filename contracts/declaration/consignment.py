@@ -20,7 +20,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.goods_tolerances import goods_permille
 from comity._contracts.kernel.parameters import Parameters
@@ -31,7 +31,7 @@ MAX_UNDER_WAY = 1_000
 MAX_GONE_KEPT = 64
 
 
-_EMPTY = Consignment()
+_EMPTY = ExportBalance()
 
 
 def is_counted(record: Declaration) -> bool:
@@ -51,7 +51,7 @@ def record_loading(record: Declaration, mrn: str, mass_g: int, **also: Any) -> D
         count = record.consignment or _EMPTY
         others = _without(count.under_way, mrn) if count.under_way else ()
         under_way = (*others, (mrn, mass_g))
-        also["consignment"] = Consignment(under_way, count.gone, count.gone_earlier, count.breached)
+        also["consignment"] = ExportBalance(under_way, count.gone, count.gone_earlier, count.breached)
     return record.amended(**also) if also else record
 
 
@@ -59,7 +59,7 @@ def cancel_loading(record: Declaration, mrn: str, **also: Any) -> Declaration:
     """Release the mass that a movement had loaded, if any, so that it can be loaded again."""
     count = record.consignment
     if count is not None and _mass_of(count.under_way, mrn):
-        also["consignment"] = Consignment(
+        also["consignment"] = ExportBalance(
             _without(count.under_way, mrn), count.gone, count.gone_earlier, count.breached
         )
     return record.amended(**also) if also else record
@@ -76,7 +76,7 @@ def record_exit(record: Declaration, mrn: str, mass_g: int | None = None, **also
     if len(gone) > MAX_GONE_KEPT:
         movements, mass_g = movements + 1, mass_g + gone[0][1]
         gone = gone[1:]
-    counted = Consignment(under_way, gone, (movements, mass_g), count.breached)
+    counted = ExportBalance(under_way, gone, (movements, mass_g), count.breached)
     return record.amended(exits=exits, consignment=counted, **also)
 
 

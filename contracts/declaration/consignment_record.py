@@ -15,7 +15,7 @@ _encode_entry = lru_cache(ENTRY_CACHE_SIZE)(encode)
 
 
 @dataclass(frozen=True, slots=True)
-class Consignment:
+class ExportBalance:
     """The MRN and mass of each movement of a declaration, in transit and exited, oldest first."""
 
     under_way: tuple[tuple[str, int], ...] = ()
@@ -45,10 +45,10 @@ class Consignment:
         return self.gone_earlier[1] + sum(mass_g for _, mass_g in self.gone)
 
 
-def consignment_of(fields: Any) -> Consignment:
+def consignment_of(fields: Any) -> ExportBalance:
     """Build a Consignment from its decoded CBOR fields."""
     under_way, gone, earlier, *breached = fields
-    return Consignment(
+    return ExportBalance(
         tuple((mrn, mass_g) for mrn, mass_g in under_way),
         tuple((mrn, mass_g) for mrn, mass_g in gone),
         (earlier[0], earlier[1]),

@@ -252,21 +252,21 @@ def unfold(subject: str, content: Content, raw: bytes | None) -> dict[str, Any]:
 
     Content without a goods list is returned unchanged.
     """
-    said = content.get(LISTED)
-    if said is None:
+    stated = content.get(LISTED)
+    if stated is None:
         return dict(content)
     if raw is None:
         raise Untrue(
             "goods_list_missing",
-            f"the goods are in a separate list: expected the file with hash {said['sha256'].hex()}",
+            f"the goods are in a separate list: expected the file with hash {stated['sha256'].hex()}",
         )
-    if hashlib.sha256(raw).digest() != said["sha256"]:
-        raise Untrue("goods_list_differs", f"expected the list with hash {said['sha256'].hex()}, got another")
+    if hashlib.sha256(raw).digest() != stated["sha256"]:
+        raise Untrue("goods_list_differs", f"expected the list with hash {stated['sha256'].hex()}, got another")
     goods = parse_goods_list(raw)
     if goods.subject != subject:
         raise Untrue("goods_list_differs", f"expected goods of {subject}, got those of {goods.subject!r:.80}")
     summary = summary_of(goods)
-    wrong = sorted(name for name in summary.keys() | said.keys() if summary.get(name) != said.get(name))
+    wrong = sorted(name for name in summary.keys() | stated.keys() if summary.get(name) != stated.get(name))
     if goods.documents and content.get(DOCUMENTS, []) != _documents_with_hash(goods):
         wrong.append(DOCUMENTS)
     if wrong:

@@ -16,7 +16,7 @@ from functools import lru_cache
 from typing import Any, cast
 
 from comity._contracts.declaration.additions import NO_ADDITIONS, Additions, ImportDeclaration, additions_of
-from comity._contracts.declaration.consignment_record import Consignment, consignment_of
+from comity._contracts.declaration.consignment_record import ExportBalance, consignment_of
 from comity._contracts.declaration.content_schemas import CONTENT_2
 from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.kernel.fast_replace import make_replacer
@@ -204,7 +204,7 @@ class Declaration:
     exit_evidence: Document | None = None  # the proof of exit, if no movement provided it
     flagged: int = 0
     # Since version 2.
-    consignment: Consignment | None = None  # the mass carried by its movements, if tracked
+    consignment: ExportBalance | None = None  # the mass carried by its movements, if tracked
     # After a correction of released goods: the previous version's recognition, until the partner decides again.
     recognition_before: Recognition | None = None
     ended_from: str = ""  # the status before the final one, restored if it is reopened
@@ -348,8 +348,8 @@ def _goods_of_fields(hs: str, text: str, mass_g: int, count: int, value: Any, da
     return Goods(hs, text, mass_g, count, _amount(value), None if dangerous is None else tuple(dangerous))
 
 
-def _danger(said: Mapping[str, Any]) -> tuple[str, str, str]:
-    return (said["un"], said.get("class", ""), said.get("packing_group", ""))
+def _danger(given: Mapping[str, Any]) -> tuple[str, str, str]:
+    return (given["un"], given.get("class", ""), given.get("packing_group", ""))
 
 
 def _dangerous_of(payload: Mapping[str, Any]) -> tuple[str, str, str] | None:
@@ -357,13 +357,13 @@ def _dangerous_of(payload: Mapping[str, Any]) -> tuple[str, str, str] | None:
 
 
 def _listed_of(payload: Mapping[str, Any]) -> ListedGoods | None:
-    said = payload.get("goods_list")
-    if said is None:
+    given = payload.get("goods_list")
+    if given is None:
         return None
-    dangerous = tuple(_danger(each) for each in said.get("dangerous", ()))
-    sealed = tuple(said.get("sealed", ()))
+    dangerous = tuple(_danger(each) for each in given.get("dangerous", ()))
+    sealed = tuple(given.get("sealed", ()))
     return ListedGoods(
-        said["sha256"], said["items"], said.get("mass_g", 0), tuple(listed_codes(said)), dangerous, sealed
+        given["sha256"], given["items"], given.get("mass_g", 0), tuple(listed_codes(given)), dangerous, sealed
     )
 
 

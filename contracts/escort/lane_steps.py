@@ -10,7 +10,7 @@ from comity._contracts.escort.timeline import DISPUTED, FINDING, HELD
 WEIGH_IN, WEIGH_OUT = "weigh_in", "weigh_out"
 STRICT, NORMAL, LENIENT = STRICTNESS = ("strict", "normal", "lenient")
 GARBLED_CHARS = 20  # kept of a container number that is not valid
-VOUCHED_MS = 600_000  # how long an officer's word counts that a truck stands at a lane
+OFFICER_CONFIRMATION_MS = 600_000  # how long an officer's word counts that a truck stands at a lane
 WEIGH_OUT_WITHIN_MS = 2 * 3_600_000  # of the discharge; a later weighing may be of another journey
 MAX_BLOCKED_S = 604_800
 FOR_FIGURES = frozenset(("called", "blocked_s"))  # the fields of a `passage` that come without readings

@@ -17,10 +17,10 @@ from comity._contracts.verdict.witnesses import witnessed_facts
 from comity._contracts.view_types.movement import (
     AccountEntryView,
     BalanceView,
+    ExtensionView,
     HandoverReadingView,
     MovementSummaryView,
     MovementView,
-    ParticularsView,
 )
 
 
@@ -159,7 +159,7 @@ def movement_view(record: Movement) -> MovementView:
         "guarantee_free_ms": record.guarantee_free_ms,
         "flagged": record.flagged,
         "pending": summary.next_steps,
-        **_particulars_view(record),
+        **_extension_view(record),
         **timeline_view(timeline_of(record), record.plan.mrn),
         "account": [
             cast(
@@ -176,7 +176,7 @@ def movement_view(record: Movement) -> MovementView:
     return view
 
 
-def _particulars_view(record: Movement) -> ParticularsView:
+def _extension_view(record: Movement) -> ExtensionView:
     """Return the fields added by version 3, which are empty, zero or null for most movements."""
     extension = record.extension
     guarantee, onward = extension.guarantee, extension.onward

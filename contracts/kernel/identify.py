@@ -262,8 +262,10 @@ def _with_suggestion(error: PayloadError) -> PayloadError:
     if error.identifier is not None:
         try:
             require_canonical(*error.identifier)
-        except IdentifierError as told:
-            return PayloadError(error.outcome, error.path, _identifier_detail(told, error.path, error.identifier[1]))
+        except IdentifierError as explained:
+            return PayloadError(
+                error.outcome, error.path, _identifier_detail(explained, error.path, error.identifier[1])
+            )
     return error
 
 

@@ -88,13 +88,13 @@ _NOT_IN_THE_RECORD = (
 
 @dataclass(slots=True)
 class CertificateReport:
-    """The results of all checks of one crossing certificate. Trust `story` only if `holds` is true."""
+    """The results of all checks of one crossing certificate. Trust `history` only if `holds` is true."""
 
     checks: list[Check] = field(default_factory=list)
     certificate: Certificate | None = None
     checkpoint: Checkpoint | None = None
     quorum: QuorumResult | None = None
-    story: CrossingHistory | None = None
+    history: CrossingHistory | None = None
     record: Movement | None = None
     needs_later_release: bool = False  # every proof holds, but a record has a field that this release does not know
 
@@ -108,7 +108,7 @@ class CertificateReport:
         """The movement's state. A proven record takes precedence, because time limits pass without a statement."""
         if self.record is not None:
             return self.record.state
-        return "" if self.story is None else self.story.state
+        return "" if self.history is None else self.history.state
 
     @property
     def abridgement(self) -> Abridgement | None:
@@ -117,14 +117,14 @@ class CertificateReport:
     @property
     def replayed_until(self) -> int | None:
         """The index of the last replayed entry, if the replay stops before the movement's latest state."""
-        if self.story is None or self.abridgement is None or not self.abridgement.is_partial:
+        if self.history is None or self.abridgement is None or not self.abridgement.is_partial:
             return None
-        return max(event.index for event in self.story.told if event.state)
+        return max(event.index for event in self.history.events if event.state)
 
     @property
     def _missing(self) -> list[bytes]:
         """The ids of the statements that the record names, and that an abridged certificate lacks."""
-        return sorted(self.story.missing_statements()) if isinstance(self.story, RecordedHistory) else []
+        return sorted(self.history.missing_statements()) if isinstance(self.history, RecordedHistory) else []
 
     @property
     def _missing_text(self) -> str:
@@ -155,15 +155,15 @@ class CertificateReport:
     @property
     def not_checked(self) -> tuple[str, ...]:
         """Descriptions of what this certificate cannot prove."""
-        without = self.story.not_told() if self.story is not None else ()
+        without = self.history.missing_declarations() if self.history is not None else ()
         undeclared = (
             (f"declarations {', '.join(without)}: what they say and how they were decided is not in this certificate",)
             if without
             else ()
         )
-        if isinstance(self.story, RecordedHistory):
-            unlisted = (_DOCUMENTS_NOT_CHECKED,) if not self.story.lists_documents else ()
-            withheld = (_WITHHELD,) if any(event.is_withheld for event in self.story.told) else ()
+        if isinstance(self.history, RecordedHistory):
+            unlisted = (_DOCUMENTS_NOT_CHECKED,) if not self.history.lists_documents else ()
+            withheld = (_WITHHELD,) if any(event.is_withheld for event in self.history.events) else ()
             return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *withheld, _DECISIONS_NOT_CHECKED, *undeclared)
         unproven = (_NOT_CHECKED_WITHOUT_RECORD, _VERSION_NOT_CHECKED) if self.record is None else ()
         return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unproven, _NOT_IN_THE_RECORD, *undeclared)
@@ -171,9 +171,9 @@ class CertificateReport:
     @property
     def summary(self) -> str:
         """The certificate's content in one sentence; empty if verification failed."""
-        if not self.holds or self.story is None or self.checkpoint is None:
+        if not self.holds or self.history is None or self.checkpoint is None:
             return ""
-        history, record, until = self.story, self.record, self.replayed_until
+        history, record, until = self.history, self.record, self.replayed_until
         last = history.custody[-1]
         vehicle, authority, liable, since_ms = history.vehicle, last.authority, last.liable, last.since.time_ms
         if record is not None:
@@ -388,8 +388,8 @@ def _check_history(report: CertificateReport, certificate: Certificate | None, t
     except LedgerError as error:
         report.add(8, "story", Verdict.FAILS, str(error), code_of(error))
         return
-    report.story = history
-    last = next(event for event in reversed(history.told) if event.state)
+    report.history = history
+    last = next(event for event in reversed(history.events) if event.state)
     detail = f"{history.state.replace('_', ' ')} since {time_text_ms(last.block_time_ms)}, custody "
     detail += f"{history.custody[-1].authority}, liable {history.custody[-1].liable}"
     if report.replayed_until is not None:
@@ -400,7 +400,7 @@ def _check_history(report: CertificateReport, certificate: Certificate | None, t
 def _check_record(report: CertificateReport, certificate: Certificate | None) -> None:
     if certificate is None or certificate.record is None:
         return
-    checkpoint, history = report.checkpoint, report.story
+    checkpoint, history = report.checkpoint, report.history
     # An unverified record is untrusted input, so it is not even decoded.
     if checkpoint is None or history is None or any(check.verdict is not Verdict.HOLDS for check in report.checks):
         report.add(9, "record", Verdict.NOT_REACHED, "needs all earlier checks to pass")
@@ -463,7 +463,7 @@ def _check_recorded_history(report: CertificateReport, certificate: Certificate,
     except (LedgerError, UnreadableRecord) as error:
         report.add(8, "story", Verdict.FAILS, str(error), code_of(error))
     else:
-        report.story = history
+        report.history = history
         detail = f"{record.state.replace('_', ' ')} since {time_text_ms(record.since_ms)}, custody "
         report.add(8, "story", Verdict.HOLDS, f"{detail}{record.custody.authority}, liable {record.custody.liable}")
     _accept_record(report, record, checkpoint)
@@ -495,18 +495,18 @@ def _compare(history: CrossingHistory, record: Movement, abridgement: Abridgemen
         raise Untrue("record_differs", f"{name}: {text}")
 
 
-def differences(story: CrossingHistory, record: Movement, incident_count: int) -> dict[str, str]:
+def differences(history: CrossingHistory, record: Movement, incident_count: int) -> dict[str, str]:
     """Return each fact on which the movement's record and its replayed history disagree, with both values."""
-    custody = story.custody[-1]
+    custody = history.custody[-1]
     pairs: tuple[tuple[str, object, object], ...] = (
         ("custody", record.custody.authority, custody.authority),
         ("liable party", record.custody.liable, custody.liable),
         ("handover", record.custody.since_statement, custody.since.statement.id),
-        ("plan", record.plan.planned_statement, story.custody[0].since.statement.id),
-        ("vehicle", record.vehicle, story.vehicle),
-        ("containers", record.plan.containers, story.containers),
+        ("plan", record.plan.planned_statement, history.custody[0].since.statement.id),
+        ("vehicle", record.vehicle, history.vehicle),
+        ("containers", record.plan.containers, history.containers),
         ("incidents", record.incident_count, incident_count),
-        ("seals", _seals_of(record), {seal.id: seal.state for seal in story.seals.values()}),
+        ("seals", _seals_of(record), {seal.id: seal.state for seal in history.seals.values()}),
     )
     found = {
         name: f"the record says {_format_value(got)}, the statements {_format_value(expected)}"
@@ -514,8 +514,8 @@ def differences(story: CrossingHistory, record: Movement, incident_count: int) -
         if got != expected
     }
     # Only a time limit can change the state without a statement.
-    if record.state not in story.states_now():
-        found["state"] = f"the record says {record.state}, the statements {story.state}"
+    if record.state not in history.states_now():
+        found["state"] = f"the record says {record.state}, the statements {history.state}"
     return found
 
 

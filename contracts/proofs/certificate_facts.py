@@ -56,14 +56,14 @@ def certificate_facts(report: CertificateReport) -> Facts:
             "root": report.checkpoint.root.hex(),
             "cosigned_at_s": dict(report.quorum.timestamps),
         }
-    if report.story is not None:
-        facts |= _story(report.story) | {"state": report.state}
+    if report.history is not None:
+        facts |= _history(report.history) | {"state": report.state}
     if cited := cited_legs(report):
         facts["cites"] = [
             {"declaration": ucr, **each._asdict(), "sha256": each.sha256.hex(), "checked": False} for ucr, each in cited
         ]
-    if isinstance(report.story, RecordedHistory):
-        facts |= _timeline(report.story)
+    if isinstance(report.history, RecordedHistory):
+        facts |= _timeline(report.history)
     if report.abridgement is not None:
         facts["abridged"] = {
             "omitted": [
@@ -88,12 +88,12 @@ def cited_legs(report: CertificateReport) -> list[tuple[str, Citation]]:
     return list(dict.fromkeys(found))
 
 
-def _timeline(story: RecordedHistory) -> Facts:
-    view: Facts = dict(movement_view(story.record))
-    documents = None if story.documents is None else [_document(each, story.time_ms) for each in story.documents]
+def _timeline(history: RecordedHistory) -> Facts:
+    view: Facts = dict(movement_view(history.record))
+    documents = None if history.documents is None else [_document(each, history.time_ms) for each in history.documents]
     facts = {name: view[key] for name, key in _OF_THE_TIMELINE.items()}
     facts["witnessed"] = view["summary"]["witnessed"]
-    if story.lists_documents or documents is None:
+    if history.lists_documents or documents is None:
         return {**facts, "documents": documents}
     return {**facts, "documents": None, "visible_documents": documents}  # `documents` is always a complete list
 
@@ -108,48 +108,48 @@ def _document(document: SupportingDocument, time_ms: int) -> Facts:
     return facts
 
 
-def _story(story: CrossingHistory) -> Facts:
+def _history(history: CrossingHistory) -> Facts:
     return {
-        "state": story.state,
-        "departure": story.departure,
-        "destination": story.destination or None,
-        "carrier": story.plan["carrier"],
-        "receiver": story.plan["receiver"],
-        "truck": story.truck,
-        "vehicle": story.vehicle,
-        "containers": list(story.containers),
-        "exit_post": story.plan["exit_post"],
-        "entry_post": story.plan["entry_post"],
-        "discharged_ms": None if story.discharged is None else story.discharged.block_time_ms,
-        "custody": [_custody(each) for each in story.custody],
-        "seals": [_seal(each) for each in story.seals.values()],
-        "masses_g": [{"event": told.event, "mass_g": mass_g, **_when(told)} for told, mass_g in story.masses_g],
-        "incidents": [_incident(each) for each in story.incidents],
-        "declarations": [_declaration(each, story.parted.get(each.ucr)) for each in story.carried().values()],
-        "declarations_not_told": list(story.not_told()),
+        "state": history.state,
+        "departure": history.departure,
+        "destination": history.destination or None,
+        "carrier": history.plan["carrier"],
+        "receiver": history.plan["receiver"],
+        "truck": history.truck,
+        "vehicle": history.vehicle,
+        "containers": list(history.containers),
+        "exit_post": history.plan["exit_post"],
+        "entry_post": history.plan["entry_post"],
+        "discharged_ms": None if history.discharged is None else history.discharged.block_time_ms,
+        "custody": [_custody(each) for each in history.custody],
+        "seals": [_seal(each) for each in history.seals.values()],
+        "masses_g": [{"event": logged.event, "mass_g": mass_g, **_when(logged)} for logged, mass_g in history.masses_g],
+        "incidents": [_incident(each) for each in history.incidents],
+        "declarations": [_declaration(each, history.parted.get(each.ucr)) for each in history.carried().values()],
+        "declarations_not_told": list(history.missing_declarations()),
         "told": [
             {
-                "kind": told.statement.kind,
-                "subject": told.statement.sub,
-                "state": told.state,
-                "void": told.void,
-                **_when(told),
+                "kind": logged.statement.kind,
+                "subject": logged.statement.sub,
+                "state": logged.state,
+                "void": logged.void,
+                **_when(logged),
             }
-            for told in story.told
+            for logged in history.events
         ],
     }
 
 
-def _when(told: HistoryEvent) -> Facts:
+def _when(logged: HistoryEvent) -> Facts:
     return {
-        "entry": told.index,
-        "statement": told.statement.id_hex,
-        "block_time_ms": told.block_time_ms,
-        "happened_ms": told.time_ms,
-        "signed_at_s": told.statement.iat_s,
-        "by": told.statement.iss,
-        "authority": told.authority or None,
-        **({"withheld": True} if told.is_withheld else {}),
+        "entry": logged.index,
+        "statement": logged.statement.id_hex,
+        "block_time_ms": logged.block_time_ms,
+        "happened_ms": logged.time_ms,
+        "signed_at_s": logged.statement.iat_s,
+        "by": logged.statement.iss,
+        "authority": logged.authority or None,
+        **({"withheld": True} if logged.is_withheld else {}),
     }
 
 
@@ -166,19 +166,19 @@ def _seal(seal: SealHistory) -> Facts:
         "state": seal.state,
         "put_on": None if seal.put_on is None else _when(seal.put_on),
         "ended": None if seal.ended is None else _when(seal.ended),
-        "readings": [{"state": state, **_when(told)} for told, state in seal.readings],
+        "readings": [{"state": state, **_when(logged)} for logged, state in seal.readings],
     }
 
 
-def _incident(told: HistoryEvent) -> Facts:
-    code = told.payload["code"]
+def _incident(logged: HistoryEvent) -> Facts:
+    code = logged.payload["code"]
     return {
         "code": code,
         "meaning": INCIDENTS[code].meaning,
         "consequence": INCIDENTS[code].consequence,
-        "seal": told.payload.get("seal"),
-        "vehicle": told.payload.get("vehicle"),
-        **_when(told),
+        "seal": logged.payload.get("seal"),
+        "vehicle": logged.payload.get("vehicle"),
+        **_when(logged),
     }
 
 

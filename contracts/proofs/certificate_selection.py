@@ -165,7 +165,7 @@ class StatementSelector:
         self._room_bytes = MAX_CERTIFICATE_BYTES - _RESERVED_BYTES
         self._counts: Counter[tuple[str, str]] = Counter()
         self._samples: dict[tuple[str, str, str, str], _Samples] = {}
-        self._story: CrossingHistory | None = CrossingHistory(
+        self._history: CrossingHistory | None = CrossingHistory(
             mrn
         )  # None once a statement does not follow from the others
         self._paths = {subject: _Path() for subject in (mrn, *ucrs)}
@@ -187,15 +187,15 @@ class StatementSelector:
             self._all_bytes += self._cost(selected)
             if not self._fits(len(self._all), self._all_bytes):
                 self._all = None
-        if self._story is not None:
-            self._follow(self._story, selected)
+        if self._history is not None:
+            self._follow(self._history, selected)
         return selected
 
     def select(self, record: Movement | None = None) -> Selection:
         """Return the selection. `record` is the movement's record, if the certificate will have it."""
-        story = self._story
+        history = self._history
         incidents = self._counts[self._mrn, "escort.incident"]
-        if story is None or not story.plan or (record is not None and differences(story, record, incidents)):
+        if history is None or not history.plan or (record is not None and differences(history, record, incidents)):
             # The contract accepted something that the history does not follow. Only the plan is certain.
             return self._abridged([self._plan] if self._plan is not None else [], is_partial=True)
         if self._all is not None:
@@ -210,25 +210,25 @@ class StatementSelector:
     def _belongs(self, statement: Statement) -> bool:
         return belongs_in_certificate(statement, self._mrn, self._ucrs)
 
-    def _follow(self, story: CrossingHistory, selected: SelectedStatement) -> None:
+    def _follow(self, history: CrossingHistory, selected: SelectedStatement) -> None:
         subject = selected.statement.sub
-        before = story.snapshot(subject)
-        if not self._take(story, selected):
-            self._story = None
+        before = history.snapshot(subject)
+        if not self._take(history, selected):
+            self._history = None
             return
-        after = story.snapshot(subject)
+        after = history.snapshot(subject)
         if after != before:
             # An undo needs the decision that it names, and the condition that this decision found.
-            needs_earlier = selected.statement.kind == _UNDO or story.undoable not in (None, selected.statement.id)
+            needs_earlier = selected.statement.kind == _UNDO or history.undoable not in (None, selected.statement.id)
             self._paths[subject].add(_Step(selected, before, after), subject != self._mrn or not needs_earlier)
         if selected.statement.kind in _JOINT_KINDS:
             for path in self._paths.values():
                 path.fixed = len(path.steps)
-        story.forget_history()
+        history.forget_history()
 
-    def _take(self, story: CrossingHistory, selected: SelectedStatement) -> bool:
+    def _take(self, history: CrossingHistory, selected: SelectedStatement) -> bool:
         try:
-            story.take(selected.index, 0, selected.statement, authority_of(self._genesis, selected.statement.iss))
+            history.take(selected.index, 0, selected.statement, authority_of(self._genesis, selected.statement.iss))
         except Untrue:
             return False
         return True
@@ -239,7 +239,7 @@ class StatementSelector:
         Return the replayed statements, and the subject that is to blame if the replay stopped early.
         """
         steps = sorted((step for each in subjects for step in self._paths[each].steps), key=lambda s: s.selected.index)
-        story = CrossingHistory(self._mrn)
+        history = CrossingHistory(self._mrn)
         replayed: list[SelectedStatement] = []
         size_bytes = 0
         for step in steps:
@@ -247,7 +247,7 @@ class StatementSelector:
             size_bytes += self._cost(step.selected)
             if not self._fits(len(replayed) + 1, size_bytes, _REPLAYED_PERCENT):
                 return replayed, self._mrn
-            if not self._take(story, step.selected) or story.snapshot(subject) != step.after:
+            if not self._take(history, step.selected) or history.snapshot(subject) != step.after:
                 return replayed, subject
             replayed.append(step.selected)
         return replayed, None
@@ -294,7 +294,7 @@ class TimelineSelector(StatementSelector):
     def __init__(self, record: Movement, states: Sequence[ProvenState], genesis: Genesis, log_size: int) -> None:
         declarations = [decode_declaration(raw) for key, raw, _ in states if raw and key.startswith("declaration/")]
         super().__init__(record.plan.mrn, [each.ucr for each in declarations], genesis, log_size)
-        self._story = None
+        self._history = None
         self._room_bytes -= len(record.encode()) + sum(len(raw or b"") + len(proof) for _, raw, proof in states)
         self._unrelated_imports = {each.ucr: _unrelated_imports(each, record) for each in declarations}
         self._record = record

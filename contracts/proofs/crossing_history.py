@@ -150,7 +150,7 @@ class DeclarationHistory:
     content: Mapping[str, Any] = field(default_factory=dict)
     content_of: Statement | None = None  # the statement that declared the current content
     pending: Statement | None = None  # an undecided amendment request
-    told: list[HistoryEvent] = field(default_factory=list)
+    events: list[HistoryEvent] = field(default_factory=list)
     ended_from: str = ""
 
     def reopened_to(self, rows: tuple[str, ...]) -> str:
@@ -177,11 +177,11 @@ class DeclarationHistory:
 
 
 class CrossingHistory:
-    """The replayed history of one crossing. `told` lists the events of the movement and its declarations, in order."""
+    """The replayed history of one crossing. `events` has those of the movement and its declarations, in order."""
 
     def __init__(self, mrn: str) -> None:
         self.mrn = mrn
-        self.told: list[HistoryEvent] = []
+        self.events: list[HistoryEvent] = []
         self.declarations: dict[str, DeclarationHistory] = {}
         self.plan: Mapping[str, Any] = {}
         self.state = ABSENT
@@ -208,30 +208,30 @@ class CrossingHistory:
 
     def take(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> None:
         """Replay the next statement. Raises Untrue if it cannot follow; the history must then be discarded."""
-        told = self._admit(index, block_time_ms, statement, authority)
+        logged = self._admit(index, block_time_ms, statement, authority)
         contract, event = kind_parts(statement.kind)
         if contract == ESCORT and statement.sub == self.mrn:
-            told = self._move(told, event)
+            logged = self._move(logged, event)
         elif (contract == DECLARATION and self.state == ABSENT) or (
             contract == DECLARATION and statement.sub in self.declarations
         ):
-            told = self._declare(told, event)
+            logged = self._declare(logged, event)
         else:
             raise Untrue(_CODE, f"entry {index}: {statement.kind} about {statement.sub} is not about {self.mrn}")
-        self.told.append(told)
+        self.events.append(logged)
 
     def list_only(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> None:
         """Show a statement of an abridged certificate without replaying it. Its `state` stays empty."""
-        told = self._admit(index, block_time_ms, statement, authority)
-        self.told.append(told)
+        logged = self._admit(index, block_time_ms, statement, authority)
+        self.events.append(logged)
         if statement.kind == "escort.incident":
-            self.incidents.append(told)
+            self.incidents.append(logged)
         if statement.sub == self.mrn:
-            if "mass_g" in told.payload:
-                self.masses_g.append((told, told.payload["mass_g"]))
-            for reading in told.payload.get("seals", ()):
+            if "mass_g" in logged.payload:
+                self.masses_g.append((logged, logged.payload["mass_g"]))
+            for reading in logged.payload.get("seals", ()):
                 if "class" not in reading:
-                    self._record_seal(reading, told)
+                    self._record_seal(reading, logged)
 
     def _admit(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> HistoryEvent:
         try:
@@ -247,7 +247,7 @@ class CrossingHistory:
         """Return the present condition of the movement or of a declaration, without history, as hashable values."""
         if subject != self.mrn:
             record = self.declarations.get(subject) or DeclarationHistory(subject)
-            names = (each.name for each in fields(record) if each.name not in ("told", "content"))  # see `content_of`
+            names = (each.name for each in fields(record) if each.name not in ("events", "content"))  # see `content_of`
             return {name: _frozen(getattr(record, name)) for name in names}
         found = self._undoable_fields()
         # One name for each member, so that adding to a collection does not look like overwriting it.
@@ -266,12 +266,12 @@ class CrossingHistory:
 
     def forget_history(self) -> None:
         """Drop the lists that grow with the number of statements. Later statements are still replayed correctly."""
-        for history in (self.told, self.incidents, self.masses_g, self._ids):
+        for history in (self.events, self.incidents, self.masses_g, self._ids):
             history.clear()
         for seal in self.seals.values():
             seal.readings.clear()
         for declaration in self.declarations.values():
-            declaration.told.clear()
+            declaration.events.clear()
 
     def states_now(self) -> tuple[str, ...]:
         """Return the possible current states: the one after the last statement, and the one after its time limit."""
@@ -282,51 +282,53 @@ class CrossingHistory:
         named = self.plan.get("declarations", ())
         return {ucr: self.declarations[ucr] for ucr in named if ucr in self.declarations}
 
-    def not_told(self) -> tuple[str, ...]:
+    def missing_declarations(self) -> tuple[str, ...]:
         """Return the UCRs of the plan's declarations for which there is no statement."""
         return tuple(ucr for ucr in self.plan.get("declarations", ()) if ucr not in self.declarations)
 
     # ---- the movement
 
-    def _move(self, told: HistoryEvent, event: str) -> HistoryEvent:
+    def _move(self, logged: HistoryEvent, event: str) -> HistoryEvent:
         lapsed = ""
         if (self.state, event) not in _MOVEMENT:
             lapsed = DEADLINES.get(self.state, "")
             if (lapsed, event) not in _MOVEMENT:
-                raise _does_not_follow(told, f"movement {self.mrn} is {_format_state(self.state)}")
+                raise _does_not_follow(logged, f"movement {self.mrn} is {_format_state(self.state)}")
             self.came_from, self.state = self.state, lapsed
-        told = _with(told, lapsed=lapsed)
+        logged = _with(logged, lapsed=lapsed)
         if event == "undo":
-            return self._undone(told)
+            return self._undone(logged)
         found = self._undoable_fields()
         effect = _EFFECTS.get(event)
         if effect is not None:
-            effect(self, told)
-        to = self._next_state(told, event)
+            effect(self, logged)
+        to = self._next_state(logged, event)
         if to not in _MOVEMENT[self.state, event]:
             raise _does_not_follow(
-                told, f"it cannot bring movement {self.mrn} from {_format_state(self.state)} to {to}"
+                logged, f"it cannot bring movement {self.mrn} from {_format_state(self.state)} to {to}"
             )
-        told = _with(told, state=to)
-        for seal in (*told.payload.get("seals", ()), *told.payload.get("new_seals", ())):
-            self._record_seal(seal, told)
-        if "mass_g" in told.payload:
-            self.masses_g.append((told, told.payload["mass_g"]))
+        logged = _with(logged, state=to)
+        for seal in (*logged.payload.get("seals", ()), *logged.payload.get("new_seals", ())):
+            self._record_seal(seal, logged)
+        if "mass_g" in logged.payload:
+            self.masses_g.append((logged, logged.payload["mass_g"]))
         passes = event == "take_back" or (
             event in ("accept", "resolve") and to in (escort.HANDED_OVER, escort.DISCHARGED)
         )
         if passes:
             to_whom = (self.departure, "carrier") if event == "take_back" else (self.destination, "receiver")
-            self.custody.append(CustodyPeriod(to_whom[0], self.plan[to_whom[1]], told))
+            self.custody.append(CustodyPeriod(to_whom[0], self.plan[to_whom[1]], logged))
         if to == escort.DISCHARGED != self.state:
-            self.discharged = told
+            self.discharged = logged
         if to != self.state or event not in REPORT_EVENTS:
-            self._before = None if passes or event in IRREVERSIBLE_EVENTS else (told.statement.id, found)
-        elif event == "resolve" or (event == "incident" and INCIDENTS[told.payload["code"]].consequence == escort.HELD):
+            self._before = None if passes or event in IRREVERSIBLE_EVENTS else (logged.statement.id, found)
+        elif event == "resolve" or (
+            event == "incident" and INCIDENTS[logged.payload["code"]].consequence == escort.HELD
+        ):
             # The last decision has had consequences, so it can no longer be undone.
             self._before = None
         self.state = to
-        return told
+        return logged
 
     def _undoable_fields(self) -> dict[str, Any]:
         """Return everything that a decision can change, and that undoing it restores."""
@@ -338,9 +340,9 @@ class CrossingHistory:
             "seals": {name: (seal.state, seal.ended) for name, seal in self.seals.items()},
         }
 
-    def _undone(self, told: HistoryEvent) -> HistoryEvent:
-        if self._before is None or self._before[0] != told.payload["statement"]:
-            raise _does_not_follow(told, f"it does not name the last decision about movement {self.mrn}")
+    def _undone(self, logged: HistoryEvent) -> HistoryEvent:
+        if self._before is None or self._before[0] != logged.payload["statement"]:
+            raise _does_not_follow(logged, f"it does not name the last decision about movement {self.mrn}")
         found = self._before[1]
         seals = found.pop("seals")
         found["_at_border"] |= self._at_border  # arrival reports are not undone with a decision
@@ -353,17 +355,17 @@ class CrossingHistory:
         on_the_road = escort.STARTED in (self.state, self.came_from if self.state == escort.OVERDUE else "")
         if on_the_road and self._is_at_border():
             self.state, self.came_from = escort.AT_BORDER, ""
-        return _with(told, state=self.state)
+        return _with(logged, state=self.state)
 
-    def _next_state(self, told: HistoryEvent, event: str) -> str:
+    def _next_state(self, logged: HistoryEvent, event: str) -> str:
         """Return the state after an event, using the payload and the history if the transition has several targets."""
-        payload = told.payload
+        payload = logged.payload
         if event == "reach_border":
-            self._at_border.add(payload.get("in_place_of") == "truck" or told.statement.iss == self.truck)
+            self._at_border.add(payload.get("in_place_of") == "truck" or logged.statement.iss == self.truck)
             return self._state_by_position() if self.state in (escort.STARTED, escort.OVERDUE) else self.state
         if event == "resolve":
-            self._decisions[told.authority] = payload["decision"]
-            others = {made for name, made in self._decisions.items() if name != told.authority}
+            self._decisions[logged.authority] = payload["decision"]
+            others = {made for name, made in self._decisions.items() if name != logged.authority}
             return self._handed_over(str(payload["decision"])) if payload["decision"] in others else self.state
         if event == "accept":
             return self._handed_over(escort.HANDED_OVER)
@@ -372,7 +374,7 @@ class CrossingHistory:
         if event == "unload":
             rest = self._not_unloaded(payload)
             if rest:
-                self._record_removed_goods(payload["declarations"], told)
+                self._record_removed_goods(payload["declarations"], logged)
                 self._on_board = rest
                 return escort.HANDED_OVER
             return escort.DISCHARGED if payload["as_declared"] else escort.UNLOADED
@@ -385,7 +387,7 @@ class CrossingHistory:
                 payload["decision"]
             ]
         if event == "start" and self.state != escort.SEALED and not self.plan.get("empty"):
-            raise _does_not_follow(told, f"movement {self.mrn} has goods and is {_format_state(self.state)}")
+            raise _does_not_follow(logged, f"movement {self.mrn} has goods and is {_format_state(self.state)}")
         if event == "reroute" and self.state not in (escort.PLANNED, escort.LOADED, escort.SEALED):
             self._at_border.clear()
         to = _MOVEMENT[self.state, event]
@@ -413,149 +415,149 @@ class CrossingHistory:
             self.came_from = self.state
         return consequence
 
-    def _record_seal(self, seal: Mapping[str, Any], told: HistoryEvent) -> None:
+    def _record_seal(self, seal: Mapping[str, Any], logged: HistoryEvent) -> None:
         if "class" in seal:  # a new seal; otherwise this is a reading
-            new = SealHistory(seal["id"], seal["class"], seal.get("container"), seal.get("device"), told)
+            new = SealHistory(seal["id"], seal["class"], seal.get("container"), seal.get("device"), logged)
             if self.seals.setdefault(seal["id"], new) is not new:
-                raise _does_not_follow(told, f"seal {seal['id']} was put on before")
+                raise _does_not_follow(logged, f"seal {seal['id']} was put on before")
         elif seal["id"] in self.seals:
-            self.seals[seal["id"]].readings.append((told, seal["state"]))
+            self.seals[seal["id"]].readings.append((logged, seal["state"]))
 
     def _in_force(self) -> list[SealHistory]:
         return [seal for seal in self.seals.values() if seal.state == escort.INTACT]
 
-    def _planned(self, told: HistoryEvent) -> None:
-        payload = {"truck": "", "receiver": told.payload["carrier"], **told.payload}
+    def _planned(self, logged: HistoryEvent) -> None:
+        payload = {"truck": "", "receiver": logged.payload["carrier"], **logged.payload}
         self.plan = payload
-        self.departure = told.authority
+        self.departure = logged.authority
         self.destination = payload.get("partner", "")
         self._on_board = tuple(payload["declarations"])
         self.truck, self.vehicle = payload["truck"], payload["vehicle"]
         self.containers = tuple(payload["containers"])
-        self.custody.append(CustodyPeriod(told.authority, payload["carrier"], told))
+        self.custody.append(CustodyPeriod(logged.authority, payload["carrier"], logged))
         self.declarations = self.carried()
         for declaration in self.declarations.values():
             if not declaration.stands():
                 raise _does_not_follow(
-                    told,
+                    logged,
                     f"declaration {declaration.ucr} is {_format_state(declaration.status)}, recognition "
                     f"{_format_state(declaration.recognition)}",
                 )
             self.destination = declaration.partner
 
-    def _accepted(self, told: HistoryEvent) -> None:
-        self.destination = told.authority
+    def _accepted(self, logged: HistoryEvent) -> None:
+        self.destination = logged.authority
 
-    def _on_differences(self, told: HistoryEvent) -> None:
-        self.destination = told.authority
-        self._opened = frozenset(seal["id"] for seal in told.payload["seals"] if seal["state"] != escort.INTACT)
+    def _on_differences(self, logged: HistoryEvent) -> None:
+        self.destination = logged.authority
+        self._opened = frozenset(seal["id"] for seal in logged.payload["seals"] if seal["state"] != escort.INTACT)
 
-    def _resolved(self, told: HistoryEvent) -> None:
-        if "seals" in told.payload or "unsealed" in told.payload:
+    def _resolved(self, logged: HistoryEvent) -> None:
+        if "seals" in logged.payload or "unsealed" in logged.payload:
             for seal in self._in_force():
                 if seal.id in self._opened:
-                    seal.end(escort.REPLACED if "seals" in told.payload else escort.REMOVED, told)
+                    seal.end(escort.REPLACED if "seals" in logged.payload else escort.REMOVED, logged)
 
-    def _on_incident(self, told: HistoryEvent) -> None:
-        self.incidents.append(told)
-        rule, payload = INCIDENTS[told.payload["code"]], told.payload
+    def _on_incident(self, logged: HistoryEvent) -> None:
+        self.incidents.append(logged)
+        rule, payload = INCIDENTS[logged.payload["code"]], logged.payload
         if rule.breaks_seal or rule.opens_seal:
             if payload.get("seal") not in self.seals:
-                raise _does_not_follow(told, f"seal {payload.get('seal')} was not put on")
-            self.seals[payload["seal"]].end(escort.BROKEN if rule.breaks_seal else escort.OPENED, told)
+                raise _does_not_follow(logged, f"seal {payload.get('seal')} was not put on")
+            self.seals[payload["seal"]].end(escort.BROKEN if rule.breaks_seal else escort.OPENED, logged)
         self._vehicle_changed |= rule.changes_vehicle
         if self.state != escort.HELD or "vehicle" in payload:
             self._incident_vehicle = payload.get("vehicle")
 
-    def _resumed(self, told: HistoryEvent) -> None:
-        payload = told.payload
+    def _resumed(self, logged: HistoryEvent) -> None:
+        payload = logged.payload
         vehicle = payload.get("vehicle") or self._incident_vehicle or self.vehicle
-        self._replace_open_seals(told)
+        self._replace_open_seals(logged)
         changed = self._vehicle_changed or vehicle != self.vehicle
         if changed and ("seals" in payload or "unsealed" in payload):  # the old vehicle's seals no longer apply
             for seal in self._in_force():
-                seal.end(escort.REMOVED, told)
+                seal.end(escort.REMOVED, logged)
         if "containers" in payload:
             for seal in self._in_force():
                 if seal.container not in (None, *payload["containers"]):  # its container stayed behind
-                    seal.end(escort.REMOVED, told)
+                    seal.end(escort.REMOVED, logged)
         other_load = "mass_g" in payload or "taken_off" in payload
         if (self.came_from == escort.OFFERED and (changed or other_load)) or (
             self.came_from == escort.DISPUTED and other_load
         ):
             self.came_from = escort.AT_BORDER
             self._decisions.clear()
-        self._record_removed_goods(payload.get("taken_off", ()), told)
+        self._record_removed_goods(payload.get("taken_off", ()), logged)
         self._on_board = tuple(ucr for ucr in self._on_board if ucr not in payload.get("taken_off", ()))
         self.vehicle, self.truck = vehicle, payload.get("truck", self.truck)
         self.containers = tuple(payload.get("containers", self.containers))
         self._vehicle_changed = False
 
-    def _record_removed_goods(self, ucrs: Iterable[str], told: HistoryEvent) -> None:
-        self.parted = {**self.parted, **{ucr: told for ucr in ucrs if ucr in self._on_board}}
+    def _record_removed_goods(self, ucrs: Iterable[str], logged: HistoryEvent) -> None:
+        self.parted = {**self.parted, **{ucr: logged for ucr in ucrs if ucr in self._on_board}}
 
-    def _rerouted(self, told: HistoryEvent) -> None:
-        self.plan = {**self.plan, **{name: told.payload[name] for name in ("exit_post", "entry_post")}}
+    def _rerouted(self, logged: HistoryEvent) -> None:
+        self.plan = {**self.plan, **{name: logged.payload[name] for name in ("exit_post", "entry_post")}}
 
-    def _sealed(self, told: HistoryEvent) -> None:
+    def _sealed(self, logged: HistoryEvent) -> None:
         for seal in self._in_force():  # a repeated `seal` event replaces the earlier seals
-            seal.end(escort.REPLACED, told)
+            seal.end(escort.REPLACED, logged)
 
-    def _sent_back(self, told: HistoryEvent) -> None:
-        self.vehicle = told.payload.get("vehicle", self.vehicle)
-        self.truck = told.payload.get("truck", self.truck)
-        self._replace_open_seals(told)
+    def _sent_back(self, logged: HistoryEvent) -> None:
+        self.vehicle = logged.payload.get("vehicle", self.vehicle)
+        self.truck = logged.payload.get("truck", self.truck)
+        self._replace_open_seals(logged)
 
-    def _taken_back(self, told: HistoryEvent) -> None:
-        found = {seal["id"]: seal["state"] for seal in told.payload["seals"]}
+    def _taken_back(self, logged: HistoryEvent) -> None:
+        found = {seal["id"]: seal["state"] for seal in logged.payload["seals"]}
         for seal in self._in_force():
             if seal.id not in found:
-                raise _does_not_follow(told, f"seal {seal.id} is in force and was not read")
+                raise _does_not_follow(logged, f"seal {seal.id} is in force and was not read")
             if found[seal.id] != escort.INTACT:
-                seal.end(found[seal.id], told)
+                seal.end(found[seal.id], logged)
         for declaration in map(self.declarations.get, self._on_board):
             if declaration is not None and declaration.status == d.CLEARED:
                 declaration.status, declaration.ended_from = d.RELEASED, ""
 
-    def _replace_open_seals(self, told: HistoryEvent) -> None:
+    def _replace_open_seals(self, logged: HistoryEvent) -> None:
         """Mark broken and opened seals as replaced when the movement resumes, with new seals or a reason for none."""
         for seal in self.seals.values():
             if seal.state in (escort.BROKEN, escort.OPENED):
-                seal.end(escort.REPLACED, told)
+                seal.end(escort.REPLACED, logged)
 
     def _not_unloaded(self, payload: Mapping[str, Any]) -> tuple[str, ...]:
         """Return the declarations that stay on board after an unloading."""
         unloaded = payload.get("declarations", self._on_board)
         return tuple(ucr for ucr in self._on_board if ucr not in unloaded)
 
-    def _unloaded(self, told: HistoryEvent) -> None:
+    def _unloaded(self, logged: HistoryEvent) -> None:
         becomes = {escort.INTACT: escort.REMOVED, escort.BROKEN: escort.BROKEN, escort.MISSING: escort.MISSING}
-        found = {seal["id"]: seal["state"] for seal in told.payload.get("seals", ())}
+        found = {seal["id"]: seal["state"] for seal in logged.payload.get("seals", ())}
         for seal in self._in_force():
             if seal.id not in found:
-                raise _does_not_follow(told, f"seal {seal.id} is in force and was not read")
-            seal.end(becomes[found[seal.id]], told)
-        if self._not_unloaded(told.payload):
-            self._replace_open_seals(told)
+                raise _does_not_follow(logged, f"seal {seal.id} is in force and was not read")
+            seal.end(becomes[found[seal.id]], logged)
+        if self._not_unloaded(logged.payload):
+            self._replace_open_seals(logged)
 
     # ---- its declarations
 
-    def _declare(self, told: HistoryEvent, event: str) -> HistoryEvent:
-        ucr = told.statement.sub
+    def _declare(self, logged: HistoryEvent, event: str) -> HistoryEvent:
+        ucr = logged.statement.sub
         record = self.declarations.setdefault(ucr, DeclarationHistory(ucr))
         if event in IMPORT_EVENTS:  # the partner's import procedure does not affect the crossing
-            told = _with(told, state=record.status)
-            record.told.append(told)
-            return told
+            logged = _with(logged, state=record.status)
+            record.events.append(logged)
+            return logged
         state = record.recognition if event in _RECOGNITION_EVENTS else record.status
         to = (RECOGNITION if event in _RECOGNITION_EVENTS else STATUS).get((state, event))
         if to is None:
-            raise _does_not_follow(told, f"declaration {ucr} is {_format_state(state)}")
+            raise _does_not_follow(logged, f"declaration {ucr} is {_format_state(state)}")
         after = state if state in to else to[0]
         if event == "reopen":
             after = record.reopened_to(to)
-        told = _with(told, state=after)
-        payload = told.payload
+        logged = _with(logged, state=after)
+        payload = logged.payload
         if event in _RECOGNITION_EVENTS:
             record.recognition, record.recognised_version = after, payload["version"]
             record.partner_number = payload.get("number", record.partner_number)
@@ -568,26 +570,26 @@ class CrossingHistory:
                 record.correct_number(payload)
             else:
                 record.number = payload.get("number", record.number)
-            self._declare_content(record, told, event)
-        record.told.append(told)
-        return told
+            self._declare_content(record, logged, event)
+        record.events.append(logged)
+        return logged
 
-    def _declare_content(self, record: DeclarationHistory, told: HistoryEvent, event: str) -> None:
+    def _declare_content(self, record: DeclarationHistory, logged: HistoryEvent, event: str) -> None:
         declares: Statement | None = None
         if event == "lodge":
-            record.home, record.partner = told.payload["home"], told.payload["partner"]
-            record.declarant = told.statement.iss
-            declares = told.statement
+            record.home, record.partner = logged.payload["home"], logged.payload["partner"]
+            record.declarant = logged.statement.iss
+            declares = logged.statement
         elif event == "request_amendment":
-            record.pending = told.statement
+            record.pending = logged.statement
         elif event == "refuse_amendment":
             record.pending = None
         elif event == "accept_amendment":
             declares, record.pending = record.pending, None
             if declares is None:
-                raise _does_not_follow(told, f"declaration {record.ucr} has no pending amendment")
-        elif event in ("control_result", "correct") and "content" in told.payload:
-            declares = told.statement
+                raise _does_not_follow(logged, f"declaration {record.ucr} has no pending amendment")
+        elif event in ("control_result", "correct") and "content" in logged.payload:
+            declares = logged.statement
         if declares is not None:
             record.content, record.content_of = declares.payload["content"], declares  # type: ignore[assignment]
             record.version += 1
@@ -606,9 +608,14 @@ def _frozen(value: object) -> object:
     return frozenset(value) if isinstance(value, set) else value
 
 
-def _with(told: HistoryEvent, *, state: str = "", lapsed: str = "") -> HistoryEvent:
+def _with(logged: HistoryEvent, *, state: str = "", lapsed: str = "") -> HistoryEvent:
     return HistoryEvent(
-        told.index, told.block_time_ms, told.statement, told.authority, state or told.state, lapsed or told.lapsed
+        logged.index,
+        logged.block_time_ms,
+        logged.statement,
+        logged.authority,
+        state or logged.state,
+        lapsed or logged.lapsed,
     )
 
 
@@ -616,9 +623,9 @@ def _format_state(state: str) -> str:
     return "not there yet" if state == ABSENT else state.replace("_", " ")
 
 
-def _does_not_follow(told: HistoryEvent, why: str) -> Untrue:
+def _does_not_follow(logged: HistoryEvent, why: str) -> Untrue:
     return Untrue(
-        _CODE, f"entry {told.index}, {told.statement.kind}, does not follow from the statements before it: {why}"
+        _CODE, f"entry {logged.index}, {logged.statement.kind}, does not follow from the statements before it: {why}"
     )
 
 
@@ -651,9 +658,9 @@ def replay_history(
     Each item is an entry index, a block time, a statement and its signer's authority. Statements whose index is in
     `listed` are shown but not replayed.
     """
-    story = CrossingHistory(mrn)
+    history = CrossingHistory(mrn)
     for index, block_time_ms, statement, authority in statements:
-        (story.list_only if index in listed else story.take)(index, block_time_ms, statement, authority)
-    if not story.plan:
+        (history.list_only if index in listed else history.take)(index, block_time_ms, statement, authority)
+    if not history.plan:
         raise Untrue(_CODE, f"no statement plans movement {mrn}")
-    return story
+    return history

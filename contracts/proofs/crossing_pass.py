@@ -492,8 +492,8 @@ def check_time(facts: PassFacts, at_s: int) -> None:
         )
 
 
-def check_seen(what: str, said: Sequence[str], seen: Sequence[str]) -> None:
+def check_seen(what: str, stated: Sequence[str], seen: Sequence[str]) -> None:
     """Raise Untrue unless what the gate observed is exactly what the pass lists."""
-    if sorted(said) != sorted(seen):
-        expected, got = (", ".join(sorted(each)) or "none" for each in (said, seen))
+    if sorted(stated) != sorted(seen):
+        expected, got = (", ".join(sorted(each)) or "none" for each in (stated, seen))
         raise Untrue("other_" + what, f"pass is for other {what}: expected {expected}, got {got}")

@@ -36,10 +36,10 @@ def disclosures_by_certificate(certificates: Sequence[Certificate], raws: Iterab
 
 def disclosed_fields(report: CertificateReport, disclosures: Iterable[Disclosure]) -> list[DisclosedField]:
     """Return the fields in force, and the parties of other versions in place of sealed ones. Raises Untrue."""
-    if report.certificate is None or report.story is None:
+    if report.certificate is None or report.history is None:
         return []
     statements = {statement.raw: statement for _, statement in report.certificate.statements}
-    declarations = report.story.carried()
+    declarations = report.history.carried()
     fields: dict[tuple[str, str], DisclosedField] = {}
     for disclosure in disclosures:
         statement = statements[disclosure.statement]

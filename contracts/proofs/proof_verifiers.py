@@ -233,8 +233,8 @@ def check_status_proof(data: bytes, context: Context) -> Verification:
         parsed = parse_status_proof(data)
         _check_key(parsed)
         proof = parsed
-        said = "no record" if proof.value is None else f"a record of {len(proof.value)} bytes"
-        checks.holds("format", f"{said} under {proof.key}")
+        message = "no record" if proof.value is None else f"a record of {len(proof.value)} bytes"
+        checks.holds("format", f"{message} under {proof.key}")
     except Malformed as error:
         checks.fails("format", error)
     result = _check_checkpoint(checks, policy, proof)
@@ -331,8 +331,8 @@ def _record_proven(checks: CheckList, proof: StatusProof | None) -> None:
     except VERIFICATION_ERRORS as error:
         checks.fails("record", error)
         return
-    said = "has no record" if proof.value is None else "has exactly this record"
-    checks.holds("record", f"the state after that block {said} under {proof.key}")
+    message = "has no record" if proof.value is None else "has exactly this record"
+    checks.holds("record", f"the state after that block {message} under {proof.key}")
 
 
 def _view(checks: CheckList, proof: StatusProof) -> Mapping[str, Any] | None:
@@ -520,9 +520,9 @@ def _check_pass_facts(checks: CheckList, crossing: CrossingPass, context: Contex
     return (*not_checked, _KEY_NOT_CHECKED)
 
 
-def _check_observed(checks: CheckList, what: str, said: tuple[str, ...], seen: tuple[str, ...]) -> None:
+def _check_observed(checks: CheckList, what: str, message: tuple[str, ...], seen: tuple[str, ...]) -> None:
     try:
-        check_seen(what, said, seen)
+        check_seen(what, message, seen)
         checks.holds(what, f"as seen: {', '.join(sorted(seen)) or 'none'}")
     except Untrue as error:
         checks.fails(what, error)
@@ -574,8 +574,8 @@ def _pass_summary(crossing: CrossingPass) -> str:
     seals = ", ".join(facts.seals) or "none"
     containers = ", ".join(facts.containers) or "none"
     compared = f"compare: vehicle {facts.vehicle}; containers {containers}; seals {seals}"
-    said = f"DANGEROUS GOODS: {dangers_text(facts)}; {compared}" if facts.dangerous else compared
-    return f"{said}; TRUSTED TRADER" if facts.is_trusted else said
+    message = f"DANGEROUS GOODS: {dangers_text(facts)}; {compared}" if facts.dangerous else compared
+    return f"{message}; TRUSTED TRADER" if facts.is_trusted else message
 
 
 def dangers_text(facts: PassFacts) -> str:

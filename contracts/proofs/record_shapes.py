@@ -19,7 +19,7 @@ from typing import Any
 
 from comity._contracts.declaration import additions, newest
 from comity._contracts.declaration import record as declaration
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.document.payloads import DESCRIPTIVE_FIELDS
 from comity._contracts.escort import additions as escort_additions
 from comity._contracts.escort import encoding, record_parts, timeline
@@ -82,7 +82,7 @@ _DECLARATION = _array(
     exit_evidence=_record(declaration.Document),
     extension=_array(
         stored_names(declaration.Declaration)[declaration.FIELDS :],
-        consignment=_record(Consignment, under_way={"each": {"length": 2}}, gone={"each": {"length": 2}}),
+        consignment=_record(ExportBalance, under_way={"each": {"length": 2}}, gone={"each": {"length": 2}}),
         recognition_before=_record(declaration.Recognition),
         additions=_record(additions.Additions, imports=_IMPORTS, notes=_records(Note)),
     ),

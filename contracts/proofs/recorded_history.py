@@ -130,14 +130,14 @@ class RecordedHistory(CrossingHistory):
         super().__init__(record.plan.mrn)
         self.record, self.timeline, self.time_ms = record, timeline_of(record), time_ms
         events = list(events)
-        given = {told.statement.id for told in events}
-        events += [told for told in _list_rulings(record, index) if told.statement.id not in given]
-        self.told = list(self._with_steps(sorted(events, key=lambda told: told.block_time_ms)))
-        self._by_id = {told.statement.id: told for told in self.told}
+        given = {logged.statement.id for logged in events}
+        events += [logged for logged in _list_rulings(record, index) if logged.statement.id not in given]
+        self.events = list(self._with_steps(sorted(events, key=lambda logged: logged.block_time_ms)))
+        self._by_id = {logged.statement.id: logged for logged in self.events}
         self._check_statements()
         # Without a declaration's record, nothing shows whether the holder left out a later decision.
         unproven = {ucr for ucr in record.came_with() if states.get(declaration_key(ucr)) is None}
-        self.told = [told for told in self.told if told.statement.sub not in unproven]
+        self.events = [logged for logged in self.events if logged.statement.sub not in unproven]
         self._read_movement()
         self._read_incidents(index)
         self._read_seals()
@@ -167,30 +167,32 @@ class RecordedHistory(CrossingHistory):
             elif step.event == "deadline":
                 lapsed = step.state
         labels: CrossingHistory | None = CrossingHistory(self.mrn)
-        for told in events:
-            if told.statement.id in steps:
-                step, lapsed = steps[told.statement.id]
-                yield replace(told, state=step.state, lapsed=lapsed, happened_ms=step.happened_ms, void=bool(step.void))
-            elif kind_parts(told.statement.kind)[0] == DECLARATION and labels is not None:
+        for logged in events:
+            if logged.statement.id in steps:
+                step, lapsed = steps[logged.statement.id]
+                yield replace(
+                    logged, state=step.state, lapsed=lapsed, happened_ms=step.happened_ms, void=bool(step.void)
+                )
+            elif kind_parts(logged.statement.kind)[0] == DECLARATION and labels is not None:
                 # A declaration's record keeps no earlier states. Name them for as long as its statements explain them.
                 try:
-                    labels.take(told.index, told.block_time_ms, told.statement, told.authority)
-                    yield labels.told[-1]
+                    labels.take(logged.index, logged.block_time_ms, logged.statement, logged.authority)
+                    yield labels.events[-1]
                 except Untrue:
                     labels = None
-                    yield told
+                    yield logged
             else:
-                yield told
+                yield logged
 
     def _check_statements(self) -> None:
-        if len(self._by_id) != len(self.told):
+        if len(self._by_id) != len(self.events):
             raise Untrue(_CODE, "a statement occurs twice")
         # A ruling on a list of movements is signed on only one of them.
         named, ucrs = {*named_statements(self.record), *self.timeline.supplement.list_rulings}, self.record.came_with()
-        for told in self.told:
-            statement = told.statement
+        for logged in self.events:
+            statement = logged.statement
             if statement.id not in named and not belongs_in_certificate(statement, self.mrn, ucrs):
-                raise Untrue(_CODE, f"entry {told.index}: {statement.kind} about {statement.sub} does not belong")
+                raise Untrue(_CODE, f"entry {logged.index}: {statement.kind} about {statement.sub} does not belong")
         for needed in (self.record.plan.planned_statement, self.record.custody.since_statement):
             if needed not in self._by_id:
                 raise Untrue(_CODE, f"statement {needed.hex()}, which the record names, is not in the certificate")
@@ -209,43 +211,43 @@ class RecordedHistory(CrossingHistory):
             for each in self.timeline.custody
             if each.statement in by_id
         ]
-        own = [told for told in self.told if told.statement.sub == self.mrn]
-        self.masses_g = [(told, told.payload["mass_g"]) for told in own if "mass_g" in told.payload]
+        own = [logged for logged in self.events if logged.statement.sub == self.mrn]
+        self.masses_g = [(logged, logged.payload["mass_g"]) for logged in own if "mass_g" in logged.payload]
         if record.state == escort.DISCHARGED:
             self.discharged = next(
-                (told for told in self.told if told.state == escort.DISCHARGED and not told.void), None
+                (logged for logged in self.events if logged.state == escort.DISCHARGED and not logged.void), None
             )
         for ucr, _, _, time_ms, _ in record.extension.parted:
-            for told in own:
-                if told.block_time_ms == time_ms:
-                    self.parted[ucr] = told
+            for logged in own:
+                if logged.block_time_ms == time_ms:
+                    self.parted[ucr] = logged
 
     def _read_incidents(self, index: int) -> None:
-        self.incidents = [told for told in self.told if told.statement.kind == "escort.incident"]
+        self.incidents = [logged for logged in self.events if logged.statement.kind == "escort.incident"]
         for each in self.record.incidents:
             if each.statement not in self._by_id:
                 payload = {"code": each.code, **({"seal": each.seal} if each.seal else {})}
                 statement = _unsigned("escort.incident", each.by, self.mrn, each.time_ms, payload, each.statement)
                 self.incidents.append(HistoryEvent(index, each.time_ms, statement, ""))
-        self.incidents.sort(key=lambda told: told.block_time_ms)
+        self.incidents.sort(key=lambda logged: logged.block_time_ms)
 
     def _read_seals(self) -> None:
         put_on: dict[str, HistoryEvent] = {}
         readings: dict[str, list[tuple[HistoryEvent, str]]] = {}
         ended: dict[str, HistoryEvent] = {}
         put_on_by = {each.id: each.by for each in self.record.seals}
-        for told in self.told:
-            for seal in (each for name in ("seals", "new_seals", "add_seals") for each in told.payload.get(name, ())):
+        for logged in self.events:
+            for seal in (each for name in ("seals", "new_seals", "add_seals") for each in logged.payload.get(name, ())):
                 if "class" in seal:
                     # An amendment also names the seals that stay. The record knows who put each one on.
-                    is_new = seal["id"] not in put_on or seal["id"] in ended or told.event == "seal"
-                    if told.statement.iss == put_on_by.get(seal["id"]) and is_new:
-                        put_on[seal["id"]] = told
+                    is_new = seal["id"] not in put_on or seal["id"] in ended or logged.event == "seal"
+                    if logged.statement.iss == put_on_by.get(seal["id"]) and is_new:
+                        put_on[seal["id"]] = logged
                 else:
-                    readings.setdefault(seal["id"], []).append((told, seal["state"]))
-                    ended |= {seal["id"]: told} if told.event == "unload" else {}
-            if told.event == "incident" and "seal" in told.payload:
-                ended[told.payload["seal"]] = told
+                    readings.setdefault(seal["id"], []).append((logged, seal["state"]))
+                    ended |= {seal["id"]: logged} if logged.event == "unload" else {}
+            if logged.event == "incident" and "seal" in logged.payload:
+                ended[logged.payload["seal"]] = logged
         for each in self.record.seals:
             end = None if each.state == escort.INTACT else ended.get(each.id)
             known = (each.id, each.seal_class, each.container, each.device, put_on.get(each.id), each.state)
@@ -257,15 +259,15 @@ class RecordedHistory(CrossingHistory):
         A new version or a movement can reopen a cleared declaration, and their statements do not show whether they did.
         """
         has_present_status = False
-        for position, told in enumerate(self.told):
-            if told.statement.id == record.since_statement or told.block_time_ms > record.since_ms:
+        for position, logged in enumerate(self.events):
+            if logged.statement.id == record.since_statement or logged.block_time_ms > record.since_ms:
                 has_present_status = True
-            if told.statement.sub == record.ucr and told.state == CLEARED and told.event != "clear":
-                self.told[position] = replace(told, state=record.status if has_present_status else "")
+            if logged.statement.sub == record.ucr and logged.state == CLEARED and logged.event != "clear":
+                self.events[position] = replace(logged, state=record.status if has_present_status else "")
 
     def _read_declaration(self, record: Declaration) -> None:
         self._correct_cleared_states(record)
-        own = [told for told in self.told if told.statement.sub == record.ucr]
+        own = [logged for logged in self.events if logged.statement.sub == record.ucr]
         unlisted = [declared for declared in record.all_imports if declared.since_statement not in self._by_id]
         self.unlisted_imports[record.ucr] = unlisted
         named = record.content_statement
@@ -286,18 +288,18 @@ class RecordedHistory(CrossingHistory):
             declarant=record.declarant,
             content=record.content.payload(),
             content_of=None if signed is None else signed.statement,
-            told=own,
+            events=own,
         )
 
 
 def _last_accepted_content(events: Iterable[HistoryEvent]) -> HistoryEvent | None:
     """Return the event with a declaration's present content, for records that do not name it."""
     content = requested = None
-    for told in events:
-        if told.event == "request_amendment":
-            requested = told
-        elif told.event == "accept_amendment":
+    for logged in events:
+        if logged.event == "request_amendment":
+            requested = logged
+        elif logged.event == "accept_amendment":
             content = requested
-        elif "content" in told.payload:
-            content = told
+        elif "content" in logged.payload:
+            content = logged
     return content

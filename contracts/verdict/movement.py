@@ -52,7 +52,7 @@ _CARRIED = (PLANNED, states.LOADED, UNDER_WAY, CROSSED)
 _STOPPED = frozenset(("held", "disputed", "overdue", "unloaded", "discrepancy", "recovery", "sent_back", "aborted"))
 
 
-class Consignment(NamedTuple):
+class CarriedGoods(NamedTuple):
     """The goods of one declaration on a truck."""
 
     ucr: str
@@ -65,7 +65,7 @@ class Consignment(NamedTuple):
 
 
 class MovementSummary(NamedTuple):
-    goods: tuple[Consignment, ...]
+    goods: tuple[CarriedGoods, ...]
     has_loaded: bool
     crossed_ms: int | None
     vehicle: str  # the one that crossed, or else the present one
@@ -86,7 +86,7 @@ class MovementSummary(NamedTuple):
         return [each for each in self.remarks if each.stands]
 
 
-def added_up(goods: Iterable[Consignment]) -> dict[str, int]:
+def added_up(goods: Iterable[CarriedGoods]) -> dict[str, int]:
     totals_g: dict[str, int] = {}
     for each in goods:
         for place, mass_g in each.masses_g.items():
@@ -148,7 +148,7 @@ def delivered_early_g(timeline: Timeline, ucr: str) -> int:
     return parts_g + sum(lot.mass_g - supplement.removed_g(ucr, abroad=True) for lot in whole)
 
 
-def _consignment(timeline: Timeline, ucr: str, entries: list[Entry]) -> Consignment:
+def _consignment(timeline: Timeline, ucr: str, entries: list[Entry]) -> CarriedGoods:
     own, masses_g = [each for each in entries if each.ucr == ucr], Counter[str]()
     for each in own:
         masses_g[each.status] += each.mass_g
@@ -163,7 +163,7 @@ def _consignment(timeline: Timeline, ucr: str, entries: list[Entry]) -> Consignm
     codes = tuple(dict.fromkeys((*named, *removed)))
     handed_over_g = sum(each.mass_g for each in own if each.crossed and not each.breach)
     breach_g = sum(each.mass_g for each in own if each.crossed and each.breach)
-    return Consignment(ucr, codes, +masses_g, None if is_at_home else carried_g, undeclared_g, handed_over_g, breach_g)
+    return CarriedGoods(ucr, codes, +masses_g, None if is_at_home else carried_g, undeclared_g, handed_over_g, breach_g)
 
 
 def _stopped_by(record: Movement, timeline: Timeline) -> str | None:

@@ -151,7 +151,7 @@ class BalanceView(TypedDict):
     basis: str
 
 
-class ParticularsView(TypedDict):
+class ExtensionView(TypedDict):
     empty: bool
     manned: bool
     burns_fuel: bool
@@ -263,7 +263,7 @@ class MovementSummaryView(TypedDict):
     witnessed: list[WitnessedFactView]
 
 
-class MovementView(_CoreView, ParticularsView, TimelineView):
+class MovementView(_CoreView, ExtensionView, TimelineView):
     """One truck's trip across the border: its plan, its state, what was found, and where its goods are."""
 
     account: list[AccountEntryView]

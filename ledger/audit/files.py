@@ -68,11 +68,11 @@ class FileCheck:
                 return entry
         return None
 
-    def size(self, checkpoint: Checkpoint | None, vouched: bool) -> int:
+    def size(self, checkpoint: Checkpoint | None, attested: bool) -> int:
         """Return the size to audit: the checkpoint's if it is validly signed, or else the size that the bundles
         imply.
         """
-        if checkpoint is not None and vouched:
+        if checkpoint is not None and attested:
             return checkpoint.size
         bundles = self._present.get(ENTRIES, {})
         if not bundles:
@@ -163,7 +163,7 @@ class PeriodFiles(FileCheck):
     def bundles(self) -> list[int]:
         return list(self._bundles)
 
-    def size(self, checkpoint: Checkpoint | None, vouched: bool) -> int:
+    def size(self, checkpoint: Checkpoint | None, attested: bool) -> int:
         return 0 if checkpoint is None else checkpoint.size
 
     def check(self, size: int) -> None:

@@ -422,7 +422,7 @@ class Audit:
             files = self._files()
             genesis = files.peek_genesis()
             signers = SignerCheck(self.directory, self.policy, genesis, self.faults)
-            size = files.size(signers.checkpoint, signers.vouched)
+            size = files.size(signers.checkpoint, signers.attested)
             earlier_faults = len(self.faults.faults)
             files.check(size)
             signers.remarks += files._remarks()
@@ -455,7 +455,7 @@ class Audit:
         now = FaultList()
         files = FileCheck(self.directory, now)
         signers = SignerCheck(self.directory, self.policy, files.peek_genesis(), FaultList())
-        files.check(files.size(signers.checkpoint, signers.vouched))
+        files.check(files.size(signers.checkpoint, signers.attested))
         return not {fault.file for fault in report.faults}.isdisjoint(fault.file for fault in now.faults)
 
     # --- parallel execution ---

@@ -76,7 +76,7 @@ class SignerCheck:
         if given is not None:
             self._policy = policy_of_period(given, directory, self.note, faults)
         # The checkpoint, if it is readable, and whether its signatures are enough to trust its size.
-        self.checkpoint, self.vouched = self._check_checkpoint(genesis)
+        self.checkpoint, self.attested = self._check_checkpoint(genesis)
         self._check_archive_policy()
         self.remarks += check_trust_files(given, directory, genesis, self.checkpoint, faults)
 

@@ -260,8 +260,8 @@ def _call(uri: TokenUri, what: Callable[[_Library], T], *, again: bool = True) -
     try:
         return library.call(twice)
     except _pkcs11().PKCS11Error as error:
-        said = ": ".join(filter(None, (type(error).__name__, str(error))))
-        raise KeyUnavailable(f"{uri}: the token operation failed: {said}") from error
+        message = ": ".join(filter(None, (type(error).__name__, str(error))))
+        raise KeyUnavailable(f"{uri}: the token operation failed: {message}") from error
 
 
 def _always_authenticates(key: Any) -> bool:

@@ -442,8 +442,8 @@ def _show_protocols(document: dict[str, Any]) -> None:
     if not document["protocol_effective"]:
         return
     by_release: dict[str, list[str]] = {}
-    for spoken in document["protocols"]:
-        by_release.setdefault(spoken["release"] or "unknown", []).append(spoken["validator"])
+    for protocol in document["protocols"]:
+        by_release.setdefault(protocol["release"] or "unknown", []).append(protocol["validator"])
     for release in sorted(by_release, key=release_number):
         click.echo(f"  release {release}: {', '.join(by_release[release])}")
     next_step = "; comity upgrade plan has the next step" if len(by_release.keys() - {"unknown"}) > 1 else ""

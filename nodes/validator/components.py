@@ -75,7 +75,11 @@ class ValidatorComponents(ABC):
     """The components of one validator, and the callbacks that pass events between them."""
 
     def __init__(
-        self, config: ValidatorConfig, identity: ValidatorIdentity, environment: Environment, spoken: VersionRange
+        self,
+        config: ValidatorConfig,
+        identity: ValidatorIdentity,
+        environment: Environment,
+        protocol_versions: VersionRange,
     ) -> None:
         self.config = config
         self.identity = identity
@@ -88,7 +92,7 @@ class ValidatorComponents(ABC):
         open_indexes = partial(open_all_indexes, clock=machine)
         self.stores = open_stores(config, identity, self.environment, open_indexes=open_indexes)
         self._store, self.chain, self.records = self.stores.ledger, self.stores.chain, self.stores.records
-        self.promises = SigningWatermark(
+        self.signing_watermark = SigningWatermark(
             self.stores.order,
             self.chain,
             self.stores.intent,
@@ -108,7 +112,7 @@ class ValidatorComponents(ABC):
             config.name,
             self.roster.members,
             self._store,
-            spoken=spoken,
+            protocol_versions=protocol_versions,
             given_up=lambda name: self.participation.is_given_up(name, self.ordering.committed),
         )
         self._assemble()
@@ -175,7 +179,7 @@ class ValidatorComponents(ABC):
             clock=self.clock,
             disk=environment.executor(1, "raft-disk"),
             on_appended=self._appended,
-            promise=self.promises.ahead,
+            watermark=self.signing_watermark.ahead,
             on_leadership=lambda: self.proposals.leadership_changed(),
             on_refused=self.offences.add,
             on_behind=lambda leader, index: self.snapshots.behind(self._snapshot_source(leader), index),
@@ -222,7 +226,7 @@ class ValidatorComponents(ABC):
             index_keys=index_keys,
             open_indexes=open_without_lists,
             cosign=lambda checkpoint: self.attesting._cosign_summaries(checkpoint),
-            was_repaired=self.promises.floor > 0,
+            was_repaired=self.signing_watermark.floor > 0,
         )
         # Assigned here and not passed: subclasses of `Environment` build transports from a fixed set of arguments.
         self.transport.cut_off = self.offences.why
@@ -240,7 +244,7 @@ class ValidatorComponents(ABC):
             identity.cosigner_key,
             identity.log_keys,
             self.stores.intent,
-            not_before_s=self.promises.last_time_s,
+            not_before_s=self.signing_watermark.last_time_s,
         )
         self.final_state = FinalStateViews(
             self._store, self.chain, self.clock, lambda: self.concluding.latest, lambda: self.following.next_change
@@ -255,7 +259,7 @@ class ValidatorComponents(ABC):
             metrics=self.metrics,
             is_validator=self.roster.was_member,
             may_cosign=self.participation.cosigns,
-            permits=self.promises.permits,
+            permits=self.signing_watermark.permits,
             clock_doubt=self.clock_doubt,
             on_grown=self.final_state.grown,
         )
@@ -299,9 +303,9 @@ class ValidatorComponents(ABC):
         )
         self.reads = ReadBarrier(self.ordering, lambda: self.execution.applied, self._why_reads_unavailable)
         self.recollection = RollbackDetector(
-            config.name, config.origin, identity.cosigner_key, self.promises.ceiling_at_start
+            config.name, config.origin, identity.cosigner_key, self.signing_watermark.ceiling_at_start
         )
-        self.transport.last_signed = self.recollection.told
+        self.transport.last_signed = self.recollection.reminder_for
         self.publishing = CosignatureBroadcaster(
             config.name,
             config.authority,
@@ -428,7 +432,7 @@ class ValidatorComponents(ABC):
             further=self.further,
             changes=self.changes,
             leader_side=self._leader_side,
-            on_leader_side=self.handing_over.heard,
+            on_leader_side=self.handing_over.received,
             halt_reason=lambda: self.halted,
         )
         self.messages = PeerMessageRouter(handlers, self._disk_failed)
@@ -445,7 +449,7 @@ class ValidatorComponents(ABC):
             metrics=self.metrics,
             stores=self.stores,
             chain=self.chain,
-            promises=self.promises,
+            signing_watermark=self.signing_watermark,
             scrub=self.scrub,
             roster=self.roster,
             participation=self.participation,
@@ -546,7 +550,7 @@ class ValidatorComponents(ABC):
                     grows_by += len(block.statements)
                     self.proposals.block_seen(block.time_ms, block.statements)
                     self.checks.expect(block.statements)
-            self.promises.appended(entry.index, grows_by)
+            self.signing_watermark.appended(entry.index, grows_by)
 
     def _on_executed(self, executed: Sequence[ExecutedBlock]) -> None:
         """Process executed blocks on the event loop: reply to submitters, publish our signatures and update

@@ -85,7 +85,7 @@ class Validator(ValidatorComponents):
         identity: ValidatorIdentity,
         *,
         environment: Environment | None = None,
-        spoken: VersionRange = SUPPORTED_VERSIONS,
+        protocol_versions: VersionRange = SUPPORTED_VERSIONS,
     ) -> None:
         # A permanent halt needs an operator. A halt with `in_doubt` may end automatically.
         self._halted_permanently = False
@@ -94,7 +94,7 @@ class Validator(ValidatorComponents):
         self._health: HealthServer | None = None
         self._tasks: list[asyncio.Task[None]] = []
         self._ended: asyncio.Future[int] = asyncio.get_running_loop().create_future()
-        super().__init__(config, identity, environment or Environment(), spoken)
+        super().__init__(config, identity, environment or Environment(), protocol_versions)
 
     # --- life cycle ---------------------------------------------------------------------------------------------------
 

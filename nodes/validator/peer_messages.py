@@ -115,10 +115,10 @@ class PeerMessageRouter:
                 handlers.further.receive(peer, message.size, message.root, lines)
         elif kind == "cosignature_query":
             query = envelope.cosignature_query
-            handlers.peer_clocks.heard(peer, query.time_ms)
+            handlers.peer_clocks.received(peer, query.time_ms)
             self._halts[peer] = "".join(filter(str.isprintable, query.halted[:_MAX_REASON_CHARS]))
             handlers.on_leader_side(peer, query.leader_side)
-            handlers.changes.heard(peer, query.executed_size, lacks_entries=query.lacks_entries)
+            handlers.changes.received(peer, query.executed_size, lacks_entries=query.lacks_entries)
             handlers.changes.tell(peer, query.membership)
             for size, root, known in handlers.finality.answer(query.final_size, query.executed_size, query.final_root):
                 handlers.transport.send(peer, wire.to_cosignatures(size, root, known))
@@ -132,7 +132,7 @@ class PeerMessageRouter:
     def _check_for_rollback(self, peer: str, message: peer_pb2.Cosignatures, lines: Sequence[NoteSignature]) -> None:
         """Raise UnknownDurableState if a peer has a cosignature of ours that our data folder has no record of."""
         handlers = self._handlers
-        handlers.recollection.heard(peer, message)
+        handlers.recollection.received(peer, message)
         why = handlers.recollection.forgotten(message.size, message.root, lines)
         if why is not None:
             with contextlib.suppress(OSError):  # without the marker, a peer reports it again at the next start

@@ -165,7 +165,7 @@ def send_the_whole_commit_index_with_heartbeats() -> object:
 
 def never_probe_again() -> object:
     def on_heartbeat_response(self: Leadership, message: Message) -> None:
-        self.progress[message.sender].heard_tick = self._tick
+        self.progress[message.sender].received_tick = self._tick
 
     return patch.object(Leadership, "on_heartbeat_response", on_heartbeat_response)
 
@@ -318,7 +318,7 @@ def let_whoever_is_removed_campaign() -> object:
 
 def go_on_leading_when_removed() -> object:
     def complete_change(self: Leadership) -> None:
-        self._update_followers(heard_tick=self._tick)
+        self._update_followers(received_tick=self._tick)
 
     return patch.object(Leadership, "_complete_change", complete_change)
 

@@ -35,10 +35,12 @@ class Stored:
         self.ledger = open_store(data / "ledger")
         self.node: MemoryValidator = world.node(NODE, store=self.ledger)
         stored = self.ledger.get(INTENT_KEY)
-        self.promises = SigningWatermark(self.order, self.node.chain, SigningIntent.decode(stored) if stored else None)
-        self.promises.applied = lambda: self.node.execution.applied
-        self.promises.intent = lambda: self.node.execution.intent
-        self.node.execution._permits = self.promises.permits
+        self.signing_watermark = SigningWatermark(
+            self.order, self.node.chain, SigningIntent.decode(stored) if stored else None
+        )
+        self.signing_watermark.applied = lambda: self.node.execution.applied
+        self.signing_watermark.intent = lambda: self.node.execution.intent
+        self.node.execution._permits = self.signing_watermark.permits
         self.signed: list[int] = []
 
     @property
@@ -58,8 +60,8 @@ class Stored:
             for number, count in enumerate(statements, 1)
         ]
         for entry in entries:
-            self.promises.appended(entry.index, max_ledger_growth(entry))
-        self.order.write(HardState(1, NODE, last), entries, sync=True, promise=self.promises.ahead())
+            self.signing_watermark.appended(entry.index, max_ledger_growth(entry))
+        self.order.write(HardState(1, NODE, last), entries, sync=True, watermark=self.signing_watermark.ahead())
 
     def execute(self) -> None:
         for index in range(self.node.execution.applied + 1, self.order.last_index() + 1):

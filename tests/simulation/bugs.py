@@ -473,7 +473,7 @@ def an_observer_makes_final() -> list[Patch]:
 def believes_a_change_that_was_never_ordered() -> list[Patch]:
     """A removal that was signed and never ordered is believed."""
 
-    return [(Roster, "_count_vouched", lambda self: setattr(self, "_vouched", len(self._hints)))]
+    return [(Roster, "_count_attested", lambda self: setattr(self, "_attested", len(self._hints)))]
 
 
 @_bug(20, "progress after healing", "what is accepted becomes final", changing=True, shape=PAIR)

@@ -48,7 +48,7 @@ def wrong_time(simulation: Simulation, node: Node) -> None:
             return node.validator.clock.monotonic_s() if node.validator is not None else 0.0
 
     _on_start(node, lambda validator: setattr(validator.proposals, "_clock", Clock()))
-    _on_start(node, lambda validator: setattr(validator.peer_clocks, "heard", lambda *_: None))  # it does not care
+    _on_start(node, lambda validator: setattr(validator.peer_clocks, "received", lambda *_: None))  # it does not care
     if error_ms < 0:
         _propose(simulation, node, list, error_ms)
 

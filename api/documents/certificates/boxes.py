@@ -65,7 +65,7 @@ class Form:
     """A verified crossing. `disclosed` has the private fields that its holder revealed."""
 
     certificate: Certificate
-    story: CrossingHistory
+    history: CrossingHistory
     assessment: Assessment
     corridor: Corridor
     disclosed: Sequence[DisclosedField]
@@ -111,19 +111,19 @@ def proven_boxes(verification: Verification, language: str = "en") -> dict[str, 
     """
     boxes = {}
     for report, fields in verification._printed:
-        if report.certificate is not None and report.story is not None:
+        if report.certificate is not None and report.history is not None:
             corridor = corridor_of(report.certificate.genesis.parameters)
-            form = Form(report.certificate, report.story, assess_certificate(report), corridor, fields)
-            boxes[report.story.mrn] = form.boxes(language)
+            form = Form(report.certificate, report.history, assess_certificate(report), corridor, fields)
+            boxes[report.history.mrn] = form.boxes(language)
     return boxes
 
 
 class _Filler:
     def __init__(self, form: Form, language: str) -> None:
-        self._form, self._story, self._language = form, form.story, language
+        self._form, self._history, self._language = form, form.history, language
         self._names = {who: _one_line(name) for who, name in proven_names(form.certificate).items()}
         self._countries = {each.name: each.country for each in form.certificate.genesis.authorities}
-        record = form.story.record if isinstance(form.story, RecordedHistory) else None
+        record = form.history.record if isinstance(form.history, RecordedHistory) else None
         # That remark rests on the movement's record alone, and no box may contradict it.
         is_unweighed = any(remark.value == "trade_only" for remark in form.assessment.remarks)
         officers = () if is_unweighed else proven_officers(form.certificate)
@@ -131,28 +131,28 @@ class _Filler:
         self._facts = witnesses.witnessed_facts(record) if record else ()
 
     def rows(self) -> dict[str, list[Row]]:
-        story, none = self._story, [(self._t("box.none"), "")]
+        history, none = self._history, [(self._t("box.none"), "")]
         seals: list[Row] = [
             self._number(
                 "seal", seal.id, self._word("box.seal" if seal.state == "removed" else "seal.state", seal.state)
             )
-            for seal in story.seals.values()
+            for seal in history.seals.values()
         ]
         return {
             "consignor": self._parties("consignor", "seller") or [*none],
             "consignee": self._parties("consignee", "buyer") or [*none],
-            "carrier": [self._firm(story.plan["carrier"])],
-            "receiver": [self._firm(story.plan["receiver"])],
-            "exit": [self._post(story.plan["exit_post"], story.departure)],
-            "entry": [self._post(story.plan["entry_post"], story.destination)],
+            "carrier": [self._firm(history.plan["carrier"])],
+            "receiver": [self._firm(history.plan["receiver"])],
+            "exit": [self._post(history.plan["exit_post"], history.departure)],
+            "entry": [self._post(history.plan["entry_post"], history.destination)],
             "crossed": [self._crossed()],
             "vehicle": self._vehicles(),
-            "containers": [self._number("container", number) for number in story.containers] or [*none],
+            "containers": [self._number("container", number) for number in history.containers] or [*none],
             "seals": seals or [*none],
-            "goods": [*map(self._goods, story.plan["declarations"])] or [(NOTHING, self._t("answer.empty"), "", "")],
+            "goods": [*map(self._goods, history.plan["declarations"])] or [(NOTHING, self._t("answer.empty"), "", "")],
             **self._masses(),
             "checks": [*self._checks()] or [(self._t("box.none"), "", "", "")],
-            "signers": [(self._service(each), each) for each in (story.departure, story.destination)],
+            "signers": [(self._service(each), each) for each in (history.departure, history.destination)],
         }
 
     def _t(self, key: str, **values: object) -> str:
@@ -169,7 +169,7 @@ class _Filler:
 
     def _parties(self, role: str, trade_role: str) -> list[Row]:
         """Name each party once, with its declarations unless it has them all."""
-        ucrs = self._story.plan["declarations"]
+        ucrs = self._history.plan["declarations"]
         found: dict[tuple[str, str], list[str]] = {}
         for ucr in ucrs:
             for party in dict.fromkeys(self._parties_of(ucr, role, trade_role)):
@@ -182,11 +182,11 @@ class _Filler:
 
     def _parties_of(self, ucr: str, role: str, trade_role: str) -> Iterator[tuple[str, str]]:
         """Yield names, each with the code of a note. Without a name, the note says why."""
-        if ucr not in self._story.declarations:
+        if ucr not in self._history.declarations:
             yield "", "box.not_shown"
             return
         disclosed = self._form.opened(ucr)
-        content = {**self._story.declarations[ucr].content, **disclosed}
+        content = {**self._history.declarations[ucr].content, **disclosed}
         name = str(content.get(role, ""))
         # No contract has checked the shape of a disclosed value.
         parties = content.get("parties")
@@ -214,15 +214,17 @@ class _Filler:
         return self._form.corridor.post_name(place, self._language), self._service(authority)
 
     def _crossed(self) -> Row:
-        crossing, story = self._form.overview, self._story
+        crossing, history = self._form.overview, self._history
         if crossing is None or crossing.crossed_ms is None:
             return self._t("box.not_crossed" if crossing else "box.not_shown"), ""
-        there, at_home = (self._local_time(crossing.crossed_ms, each) for each in (story.destination, story.departure))
+        there, at_home = (
+            self._local_time(crossing.crossed_ms, each) for each in (history.destination, history.departure)
+        )
         return there, "" if at_home == there else at_home
 
     def _source(self, witness: str) -> str:
         if witness in (witnesses.DEPARTURE, witnesses.DESTINATION):
-            return self._service(getattr(self._story, witness))
+            return self._service(getattr(self._history, witness))
         return self._t(f"box.witness.{witness}")
 
     def _number(self, part: str, number: str, note: str = "") -> Row:
@@ -233,12 +235,12 @@ class _Filler:
         return number, "; ".join(filter(None, (note, seen)))
 
     def _vehicles(self) -> list[Row]:
-        story, crossing = self._story, self._form.overview
-        rows = [self._number("vehicle", crossing.vehicle if crossing else story.vehicle)]
-        if isinstance(story, RecordedHistory):
-            if story.vehicle != rows[0][0]:
-                rows.append(self._number("vehicle", story.vehicle, self._t("box.later_vehicle")))
-            at_border = dict(witnesses.equipment_at(story.record, crossing.crossed_ms if crossing else None))
+        history, crossing = self._history, self._form.overview
+        rows = [self._number("vehicle", crossing.vehicle if crossing else history.vehicle)]
+        if isinstance(history, RecordedHistory):
+            if history.vehicle != rows[0][0]:
+                rows.append(self._number("vehicle", history.vehicle, self._t("box.later_vehicle")))
+            at_border = dict(witnesses.equipment_at(history.record, crossing.crossed_ms if crossing else None))
             for part, number, _ in self._facts:
                 if part == "trailer":
                     note = "field.trailer" if number == at_border.get(part) else "box.later_trailer"
@@ -246,7 +248,7 @@ class _Filler:
         return rows
 
     def _goods(self, ucr: str) -> Row:
-        crossing, declaration = self._form.overview, self._story.declarations.get(ucr)
+        crossing, declaration = self._form.overview, self._history.declarations.get(ucr)
         goods = next((each for each in (crossing.goods if crossing else ()) if each.ucr == ucr), Goods(ucr, None))
         if declaration is not None:
             goods = _described(goods, declaration.content, self._form.opened(ucr))
@@ -258,7 +260,7 @@ class _Filler:
 
     def documents(self) -> list[Row]:
         """Name the truck's proven documents. The remarks say what stands against them."""
-        listed = self._story.documents if isinstance(self._story, RecordedHistory) else None
+        listed = self._history.documents if isinstance(self._history, RecordedHistory) else None
         records = {each.use.document: each.record for each in listed or () if each.record is not None}
         return [(_one_line(each.number), self._word("box.document", each.kind)) for each in records.values()]
 
@@ -271,19 +273,19 @@ class _Filler:
         return "\n".join([self._mass(goods.mass_g), *share])
 
     def _masses(self) -> dict[str, list[Row]]:
-        story, crossing = self._story, self._form.overview
-        if crossing is None or not isinstance(story, RecordedHistory):  # no account of the goods before `escort` 4
+        history, crossing = self._history, self._form.overview
+        if crossing is None or not isinstance(history, RecordedHistory):  # no account of the goods before `escort` 4
             return {key: [(self._t("box.not_shown"), "")] for key in ("loaded", "arrived", "difference")}
-        arrivals = self._arrivals(story, crossing.crossed_ms)
+        arrivals = self._arrivals(history, crossing.crossed_ms)
         arrived: list[Row] = [
             (self._mass(seen.goods_g) if crossing.goods else self._t("box.none"), self._weighed_by(seen))
             for seen in arrivals
         ]
         reason = "box.not_crossed" if crossing.crossed_ms is None else "box.not_weighed"
         return {
-            "loaded": [self._loaded(story, crossing)],
+            "loaded": [self._loaded(history, crossing)],
             "arrived": arrived or [(self._t(reason), "")],
-            "difference": self._booked_differences(story, crossing) or self._weighed_differences(story, arrivals),
+            "difference": self._booked_differences(history, crossing) or self._weighed_differences(history, arrivals),
         }
 
     def _weighings(self, authority: str) -> list[Observation]:
@@ -297,29 +299,29 @@ class _Filler:
             return self._t("box.weighed_by", who=who)
         return self._t("box.net_of", who=who, gross=self._mass(gross_g), tare=self._mass(gross_g - seen.goods_g))
 
-    def _loaded(self, story: RecordedHistory, crossing: Overview) -> Row:
-        if not crossing.masses_g or "planned" in crossing.masses_g or story.state == "refused":
+    def _loaded(self, history: RecordedHistory, crossing: Overview) -> Row:
+        if not crossing.masses_g or "planned" in crossing.masses_g or history.state == "refused":
             return NOTHING, ""
-        balance = balance_of(story.record)
-        weighings = self._weighings(story.departure)
-        if not weighings and story.record.loaded_mass_g is None:
+        balance = balance_of(history.record)
+        weighings = self._weighings(history.departure)
+        if not weighings and history.record.loaded_mass_g is None:
             return self._t("box.not_weighed"), ""
         sources = (self._weighed_by(seen) for seen in weighings if seen.goods_g == balance.loaded_g)
         basis = [] if balance.basis == "weighed" else [self._t(f"timeline.balance.{balance.basis}")]
         return self._mass(balance.loaded_g), "; ".join([next(sources, self._t("box.booked")), *basis])
 
-    def _arrivals(self, story: RecordedHistory, crossed_ms: int | None) -> list[Observation]:
+    def _arrivals(self, history: RecordedHistory, crossed_ms: int | None) -> list[Observation]:
         """Return the destination's last weighing of the whole load, after that of its customs if the two differ."""
         if crossed_ms is None:
             return []
-        ends_ms = [reading.recorded_ms for reading in story.timeline.readings if reading.event == "unload"]
-        ends_ms += [time_ms - 1 for time_ms in _amendment_times_ms(story, _LOAD_FIELDS) if time_ms > crossed_ms]
-        weighings = self._weighings(story.destination)
+        ends_ms = [reading.recorded_ms for reading in history.timeline.readings if reading.event == "unload"]
+        ends_ms += [time_ms - 1 for time_ms in _amendment_times_ms(history, _LOAD_FIELDS) if time_ms > crossed_ms]
+        weighings = self._weighings(history.destination)
         whole = [seen for seen in weighings if all(seen.reading.recorded_ms <= end_ms for end_ms in ends_ms)]
         official = [seen for seen in whole if seen.source == witnesses.DESTINATION][-1:]
         return official if official and official[0].goods_g == whole[-1].goods_g else official + whole[-1:]
 
-    def _booked_differences(self, story: RecordedHistory, crossing: Overview) -> list[Row]:
+    def _booked_differences(self, history: RecordedHistory, crossing: Overview) -> list[Row]:
         # A load that is still whole on its truck is no difference.
         is_whole = crossing.masses_g.keys() <= {"planned", "under_way"}
         rows: list[Row] = [
@@ -327,28 +329,28 @@ class _Filler:
             for place, mass_g in crossing.masses_g.items()
             if place != "crossed" and not is_whole
         ]
-        if gained_g := story.timeline.supplement.gained_g:
+        if gained_g := history.timeline.supplement.gained_g:
             rows.append((self._mass(gained_g), self._t("timeline.balance.gained")))
         return rows
 
-    def _weighed_differences(self, story: RecordedHistory, arrivals: list[Observation]) -> list[Row]:
-        timeline = story.timeline
+    def _weighed_differences(self, history: RecordedHistory, arrivals: list[Observation]) -> list[Row]:
+        timeline = history.timeline
         is_disputed = any(
             not remark.resolved and (remark.severity == "critical" or remark.topic == "dismissal")
             for remark in self._form.assessment.remarks
         )
         rows: list[Row] = [(self._t("box.see_remarks"), "")] if is_disputed else []
-        if not arrivals or (timeline.lots and not self._weighings(story.departure)):
+        if not arrivals or (timeline.lots and not self._weighings(history.departure)):
             return rows or [(self._t("box.unknown"), "")]
         # The file does not prove the tolerance. The contract applied it, and opened a finding for anything beyond it.
         has_finding = any(found.kind == "mass" and found.verdict != "misread" for found in timeline.findings)
-        is_restated = bool(timeline.rulings or _amendment_times_ms(story, _LOAD_FIELDS))
+        is_restated = bool(timeline.rulings or _amendment_times_ms(history, _LOAD_FIELDS))
         note = self._t("box.scale_differs" if has_finding or is_restated else "box.within_tolerance")
-        differences_g = ((seen.goods_g or 0) - balance_of(story.record).loaded_g for seen in arrivals)
+        differences_g = ((seen.goods_g or 0) - balance_of(history.record).loaded_g for seen in arrivals)
         rows += [(self._signed_mass(difference_g), note) for difference_g in differences_g if difference_g]
         reading = arrivals[-1].reading
-        tare_g = reading.tare_g or story.record.extension.tare_g
-        is_comparable = timeline.lots and not _amendment_times_ms(story, ("tare_g",))
+        tare_g = reading.tare_g or history.record.extension.tare_g
+        is_comparable = timeline.lots and not _amendment_times_ms(history, ("tare_g",))
         if tare_g and is_comparable and (allowed_g := (reading.mass_g or 0) - tare_g - (reading.goods_g or 0)):
             rows.append((self._t("box.vehicle_differs", mass=self._signed_mass(allowed_g)), self._t("box.of_vehicle")))
         return rows or [(self._t("box.none"), "")]
@@ -357,13 +359,13 @@ class _Filler:
         return f"+{self._mass(mass_g)}" if mass_g > 0 else self._mass(mass_g)
 
     def _checks(self) -> Iterator[Row]:
-        story = self._story
-        if not isinstance(story, RecordedHistory):
-            for told, mass_g in story.masses_g:
+        history = self._history
+        if not isinstance(history, RecordedHistory):
+            for logged, mass_g in history.masses_g:
                 shown = labelled(self._language, self._t("box.on_scale"), self._mass(mass_g))
-                yield *self._check(told.event, told.time_ms, told.authority, told.statement.iss), shown
+                yield *self._check(logged.event, logged.time_ms, logged.authority, logged.statement.iss), shown
             return
-        verdicts = {each.statement: each.verdict or "open" for each in story.timeline.findings if each.kind == "mass"}
+        verdicts = {each.statement: each.verdict or "open" for each in history.timeline.findings if each.kind == "mass"}
         for reading, source, _ in self._observations:
             lines = [self._t("box.repeated")] if source == witnesses.REPEATED else self._scale_lines(reading)
             lines += [self._word("verdict", verdicts[reading.statement])] if reading.statement in verdicts else []
@@ -389,8 +391,8 @@ def _step_of(reading: Reading) -> str:
     return "tare" if reading.tare_g else "weighing" if reading.mass_g else "read"
 
 
-def _amendment_times_ms(story: RecordedHistory, fields: tuple[str, ...]) -> list[int]:
-    amendments = story.timeline.amendments
+def _amendment_times_ms(history: RecordedHistory, fields: tuple[str, ...]) -> list[int]:
+    amendments = history.timeline.amendments
     return [amended.recorded_ms for amended in amendments if any(name in fields for name, _, _ in amended.changes)]
 
 

@@ -35,10 +35,10 @@ def check_findings(report: CertificateReport, policy: Policy, language: str = "e
     """Return the name and finding of each check of a valid certificate."""
     if language == "en":
         return [(check.name, check.detail) for check in report.checks]
-    certificate, checkpoint, quorum, story = report.certificate, report.checkpoint, report.quorum, report.story
-    if certificate is None or checkpoint is None or quorum is None or story is None:
+    certificate, checkpoint, quorum, history = report.certificate, report.checkpoint, report.quorum, report.history
+    if certificate is None or checkpoint is None or quorum is None or history is None:
         raise Misuse("cannot print a certificate that failed verification")
-    custody, size = story.custody[-1], checkpoint.size
+    custody, size = history.custody[-1], checkpoint.size
     genesis = certificate.genesis
     is_replaced = not any(log.key.public_key in {each.log_key for each in genesis.authorities} for log in policy.logs)
     names = _LIST_SEPARATORS.get(language, ", ").join(f"{each.name} ({each.country})" for each in genesis.authorities)
@@ -55,7 +55,7 @@ def check_findings(report: CertificateReport, policy: Policy, language: str = "e
         "story": translate(
             language,
             "check.story",
-            state=word(language, "movement.state", story.state),
+            state=word(language, "movement.state", history.state),
             custody=custody.authority,
             liable=custody.liable,
         ),
@@ -87,18 +87,18 @@ def omissions(report: CertificateReport, language: str = "en") -> list[str]:
 
 def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
     """Return `CertificateReport.not_checked` in the given language."""
-    without = report.story.not_told() if report.story is not None else ()
+    without = report.history.missing_declarations() if report.history is not None else ()
     lines = omissions(report, language)
     lines += [translate(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
     if report.record is None:
         lines += [translate(language, "check.not.last"), translate(language, "check.not.version")]
-    if not isinstance(report.story, RecordedHistory):
+    if not isinstance(report.history, RecordedHistory):
         lines.append(translate(language, "check.not.record"))
-    elif not report.story.lists_documents:
+    elif not report.history.lists_documents:
         lines.append(translate(language, "check.not.documents"))
-    if report.story is not None and any(told.is_withheld for told in report.story.told):
+    if report.history is not None and any(logged.is_withheld for logged in report.history.events):
         lines.append(translate(language, "check.not.withheld"))
-    if isinstance(report.story, RecordedHistory):
+    if isinstance(report.history, RecordedHistory):
         lines.append(translate(language, "check.not.decisions"))
     if without:
         lines.append(translate(language, "check.not.declarations", names=", ".join(without)))

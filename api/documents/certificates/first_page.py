@@ -133,8 +133,12 @@ class FirstPage:
     def _heading(self) -> Table:
         form = self._form
         countries = (each.country for each in form.certificate.genesis.authorities)
-        spoken = {"en", *(each for country in countries for each in form.corridor.languages(country))}
-        others = (translate(each, "paper.certificate") for each in LANGUAGES if each in spoken - set(self._languages))
+        corridor_languages = {"en", *(each for country in countries for each in form.corridor.languages(country))}
+        others = (
+            translate(each, "paper.certificate")
+            for each in LANGUAGES
+            if each in corridor_languages - set(self._languages)
+        )
         title = [
             make_paragraph(
                 self._t("paper.certificate"),
@@ -145,7 +149,7 @@ class FirstPage:
         ]
         number = [
             make_paragraph(self._t("box.number"), 7, color=FAINT, align=TA_RIGHT),
-            make_paragraph(form.story.mrn, 12, bold=True, align=TA_RIGHT),
+            make_paragraph(form.history.mrn, 12, bold=True, align=TA_RIGHT),
         ]
         return Table([[title, number]], [WIDTH - 58 * mm, 58 * mm], style=NO_PADDING)
 

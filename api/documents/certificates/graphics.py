@@ -32,12 +32,12 @@ class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
     LEAST = 54 * mm
     BELOW, ABOVE, INSET = 5 * mm, 4 * mm, 2 * mm
 
-    def __init__(self, story: CrossingHistory, colors: Mapping[str, Color], languages: Sequence[str]) -> None:
+    def __init__(self, history: CrossingHistory, colors: Mapping[str, Color], languages: Sequence[str]) -> None:
         super().__init__()
         self._languages = languages
-        passages = story.custody
+        passages = history.custody
         begins = passages[0].since.time_ms
-        self._ends = max(story.told[-1].block_time_ms, begins + 1)
+        self._ends = max(history.events[-1].block_time_ms, begins + 1)
         self._starts = [begins, *(each.since.time_ms for each in passages[1:])]
         pairs = zip(self._starts, [*self._starts[1:], self._ends], strict=True)
         self._spans = [max(1, stop - start) for start, stop in pairs]

@@ -47,7 +47,7 @@ def chosen_languages(language: str, second: str) -> tuple[str, ...]:
 
 def catalogue_texts(prefixes: tuple[str, ...], languages: Sequence[str]) -> list[str]:
     places = [LANGUAGES.index(each) for each in languages]
-    return [said[place] for key, said in WORDS.items() if key.startswith(prefixes) for place in places]
+    return [translations[place] for key, translations in WORDS.items() if key.startswith(prefixes) for place in places]
 
 
 def render(parts: Sequence[Part], languages: Sequence[str], *, title: str, author: str, sha256_hex: str) -> bytes:
@@ -95,10 +95,10 @@ def _foot(footer: str, languages: Sequence[str], canvas: Any, document: Any) -> 
     canvas.setFillColor(FAINT)
     canvas.setFont(FONT, 6.5)
     canvas.drawString(MARGIN, 10.5 * mm, footer)
-    for said, top, align in (
+    for translations, top, align in (
         (partial(translate, key="paper.page", n=document.page), 12.7 * mm, TA_RIGHT),
         (partial(translate, key="paper.alone"), 9.7 * mm, 0),
     ):
-        line = make_paragraph(join_translations(languages, said), 6.5, color=FAINT, align=align)
+        line = make_paragraph(join_translations(languages, translations), 6.5, color=FAINT, align=align)
         line.drawOn(canvas, MARGIN, top - line.wrap(WIDTH, FOOT)[1])
     canvas.restoreState()

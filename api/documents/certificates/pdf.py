@@ -172,7 +172,7 @@ def verified_document(
     for check in report.checks:
         if check.verdict is not Verdict.HOLDS:
             raise Untrue("certificate_does_not_hold", f"{check.number} {check.name}: {check.detail}")
-    if report.certificate is None or report.story is None:
+    if report.certificate is None or report.history is None:
         raise Untrue("certificate_does_not_hold", "the certificate has no movement history")
     (shown,) = disclosures_by_certificate([report.certificate], disclosures)
     corridor = corridor or corridor_of(report.certificate.genesis.parameters)
@@ -180,7 +180,7 @@ def verified_document(
         report.certificate,
         raw,
         report,
-        report.story,
+        report.history,
         shown,
         languages,
         parse_policy(policy),
@@ -210,7 +210,7 @@ class _Document:
         certificate: Certificate,
         raw: bytes,
         report: CertificateReport,
-        story: CrossingHistory,
+        history: CrossingHistory,
         disclosures: Sequence[Disclosure],
         languages: Sequence[str],
         policy: Policy,
@@ -226,7 +226,7 @@ class _Document:
         self._certificate = certificate
         self._raw = raw
         self._report = report
-        self._story = story
+        self._history = history
         self._assessment = assess_certificate(report)
         self._disclosures = disclosures
         self._authorities = {each.name: each.country for each in certificate.genesis.authorities}
@@ -234,9 +234,9 @@ class _Document:
             name: AUTHORITY_COLORS[n % len(AUTHORITY_COLORS)] for n, name in enumerate(self.ordered_authorities())
         }
         self._digest = sha256(raw).hexdigest()
-        self.mrn = story.mrn
-        self.footer = f"{story.mrn}   SHA-256 {self._digest}"
-        self._form = Form(certificate, story, self._assessment, corridor, disclosed_fields(report, disclosures))
+        self.mrn = history.mrn
+        self.footer = f"{history.mrn}   SHA-256 {self._digest}"
+        self._form = Form(certificate, history, self._assessment, corridor, disclosed_fields(report, disclosures))
         code_text = qr_code_text(certificate, raw, report)
         self._first_page = FirstPage(self._form, languages, code_text, has_annex=has_annex)
         if len(printed := self._printed_fields()) < len(self._form.disclosed):
@@ -251,26 +251,26 @@ class _Document:
         """Return the disclosures to attach, once the pages are laid out."""
         return reduced_disclosures(self._disclosures, self._printed_fields())
 
-    def _in_all_languages(self, said: Callable[[str], str]) -> str:
-        return join_translations(self._languages, said)
+    def _in_all_languages(self, text_in: Callable[[str], str]) -> str:
+        return join_translations(self._languages, text_in)
 
     def _t(self, key: str, **values: object) -> str:
         """Translate `key` into the document's languages, with values that need no translation."""
         return self._in_all_languages(lambda language: translate(language, key, **values))
 
-    def _lines(self, said: Callable[[str], str], size: float, **style: Any) -> list[Paragraph]:
+    def _lines(self, text_in: Callable[[str], str], size: float, **style: Any) -> list[Paragraph]:
         """Return one paragraph for each language."""
-        return [make_paragraph(each, size, **style) for each in dict.fromkeys(map(said, self._languages))]
+        return [make_paragraph(each, size, **style) for each in dict.fromkeys(map(text_in, self._languages))]
 
     def _mass(self, mass_g: int) -> str:
         return self._in_all_languages(lambda language: mass(mass_g, language))
 
     def ordered_authorities(self) -> list[str]:
-        return sorted(self._authorities, key=lambda name: (name != self._story.departure, name))
+        return sorted(self._authorities, key=lambda name: (name != self._history.departure, name))
 
     def check_corridor(self) -> None:
         """Raise Untrue unless the corridor can be that of this movement."""
-        posts = (self._story.plan[name].partition("@")[0] for name in _POSTS)
+        posts = (self._history.plan[name].partition("@")[0] for name in _POSTS)
         missing = [f"the corridor has no post {code}" for code in posts if self._corridor.post(code) is None]
         why = countries_mismatch(self._corridor, self._authorities.values()) or next(iter(missing), None)
         if why:
@@ -282,7 +282,7 @@ class _Document:
         countries = sorted(set(self._authorities.values()))
 
         def printed(corridor: Corridor) -> list[str]:
-            names = (corridor.post_name(self._story.plan[name], each) for name in _POSTS for each in self._languages)
+            names = (corridor.post_name(self._history.plan[name], each) for name in _POSTS for each in self._languages)
             return [*(offset(each, corridor) for each in countries), *names]
 
         if printed(self._corridor) == printed(founding):
@@ -291,17 +291,17 @@ class _Document:
         return self._lines(partial(translate, key="paper.corridor.given", zones=zones), 8, bold=True)
 
     def texts(self) -> Iterator[str]:
-        story, languages = self._story, self._languages
+        history, languages = self._history, self._languages
         yield from self._first_page.texts()
         yield from (*TITLES, *catalogue_texts(_OWN_WORDS, languages), *answer_texts(self._assessment, languages))
-        yield from (self._corridor.post_name(story.plan[name], each) for name in _POSTS for each in languages)
+        yield from (self._corridor.post_name(history.plan[name], each) for name in _POSTS for each in languages)
         yield from _texts([statement.payload for _, statement in self._certificate.statements])
         # A carrier's certificate has a declaration's record without its statements.
-        yield from _texts([(each.content, each.legal_basis) for each in story.declarations.values()])
+        yield from _texts([(each.content, each.legal_basis) for each in history.declarations.values()])
         for _, opening, _ in self._form.disclosed:
             yield from (field_text(opening.name, opening.value, language) for language in languages)
-        if isinstance(story, RecordedHistory):
-            yield from _texts([timeline_sections(story, each) for each in languages])
+        if isinstance(history, RecordedHistory):
+            yield from _texts([timeline_sections(history, each) for each in languages])
 
     def flowables(self) -> list[Flowable]:
         parts = [self._first_page.flowable([*self._abridged(), *self._corridor_warning()])]
@@ -335,48 +335,48 @@ class _Document:
         return notice
 
     def _summary(self) -> Table:
-        story, t = self._story, self._t
+        history, t = self._history, self._t
         state = self._in_all_languages(partial(state_words, self._report)).upper()
         is_unknown = self._report.record is None and self._report.replayed_until is not None
-        posts = [self._in_all_languages(partial(place, story.plan[name], corridor=self._corridor)) for name in _POSTS]
+        posts = [self._in_all_languages(partial(place, history.plan[name], corridor=self._corridor)) for name in _POSTS]
         rows = [
             (t("field.state"), t("paper.state_unknown") if is_unknown else state),
             (t("paper.from"), posts[0]),
             (t("paper.to"), posts[1]),
-            (t("field.truck"), story.truck),
-            (t("paper.weighed"), "; ".join(self._weighed(told, each) for told, each in story.masses_g)),
-            (t("movement.state.discharged"), f"{utc(story.discharged.time_ms)} UTC" if story.discharged else ""),
+            (t("field.truck"), history.truck),
+            (t("paper.weighed"), "; ".join(self._weighed(logged, each) for logged, each in history.masses_g)),
+            (t("movement.state.discharged"), f"{utc(history.discharged.time_ms)} UTC" if history.discharged else ""),
         ]
         return pairs_table([row for row in rows if row[1]], 36 * mm)
 
-    def _weighed(self, told: HistoryEvent, mass_g: int) -> str:
+    def _weighed(self, logged: HistoryEvent, mass_g: int) -> str:
         """Describe a weighing: its step, the mass and the vehicle's tare."""
-        tare_g = told.payload.get("tare_g")
+        tare_g = logged.payload.get("tare_g")
 
-        def said(language: str) -> str:
-            weighed = labelled(language, event_title(told, language), mass(mass_g, language))
+        def text_in(language: str) -> str:
+            weighed = labelled(language, event_title(logged, language), mass(mass_g, language))
             tare = f" ({translate(language, 'paper.tare', mass=mass(tare_g, language))})" if tare_g else ""
             return weighed + tare
 
-        return self._in_all_languages(said)
+        return self._in_all_languages(text_in)
 
     def _custody(self) -> list[Flowable]:
-        bar = CustodyBar(self._story, self._colors, self._languages)
-        said = self._lines(self._passages, 8)
-        return [KeepTogether([title_paragraph(self._t("paper.custody")), bar, *said]), Spacer(0, GAP)]
+        bar = CustodyBar(self._history, self._colors, self._languages)
+        text_in = self._lines(self._passages, 8)
+        return [KeepTogether([title_paragraph(self._t("paper.custody")), bar, *text_in]), Spacer(0, GAP)]
 
     def _passages(self, language: str) -> str:
         return "; ".join(
             f"{each.authority}, {each.liable}, "
             + translate(language, "paper.since", index=each.since.index, event=event_title(each.since, language))
-            for each in self._story.custody
+            for each in self._history.custody
         )
 
     def _record_sections(self) -> list[Flowable]:
-        if not isinstance(self._story, RecordedHistory):
+        if not isinstance(self._history, RecordedHistory):
             return []
         parts: list[Flowable] = []
-        for sections in zip(*(timeline_sections(self._story, each) for each in self._languages), strict=True):
+        for sections in zip(*(timeline_sections(self._history, each) for each in self._languages), strict=True):
             titles, tables = zip(*sections, strict=True)
             rows = [
                 (row[0][0], " / ".join(dict.fromkeys(text for _, text in row))) for row in zip(*tables, strict=True)
@@ -391,12 +391,12 @@ class _Document:
 
     def _declarations(self) -> list[Flowable]:
         parts: list[Flowable] = []
-        for declaration in self._story.carried().values():
+        for declaration in self._history.carried().values():
             title = title_paragraph(f"{self._t('declaration')} {declaration.number or declaration.ucr}")
             parts += [KeepTogether([title, self._declaration(declaration)])]
             parts.append(Spacer(0, GAP))
-        if self._story.not_told():
-            missing = ", ".join(self._story.not_told())
+        if self._history.missing_declarations():
+            missing = ", ".join(self._history.missing_declarations())
             parts += [
                 title_paragraph(self._t("field.declarations")),
                 make_paragraph(f"{missing}: {self._t('paper.not_part')}"),
@@ -444,7 +444,7 @@ class _Document:
             ),
             self._in_all_languages(lambda each: labelled(each, translate(each, "field.version"), version)),
         ]
-        parted = self._story.parted.get(declaration.ucr)
+        parted = self._history.parted.get(declaration.ucr)
         way = t("paper.way", origin=content["origin"], destination=content["destination"])
         rows = [
             (t("field.number"), numbers),
@@ -504,7 +504,7 @@ class _Document:
         sides = [f"{country}, {offset(country, self._corridor)}" for country in countries]
         head = [self._t("paper.utc"), *sides, *(self._t(f"paper.{name}") for name in ("what", "by", "entry"))]
         rows: list[list[Any]] = [[make_paragraph(text, 7, bold=True, color=FAINT) for text in head]]
-        rows += [self._timeline_row(told, countries) for told in self._story.told]
+        rows += [self._timeline_row(logged, countries) for logged in self._history.events]
         time, who, entry = 33 * mm, 34 * mm, 12 * mm
         beside = 19 * mm * len(countries)
         widths = [time, *[19 * mm] * len(countries), WIDTH - time - beside - who - entry, who, entry]
@@ -514,8 +514,8 @@ class _Document:
             ("VALIGN", (0, 0), (-1, -1), "TOP"),
             *CELL_PADDING,
         ]
-        for number, told in enumerate(self._story.told, 1):
-            color = self._colors.get(told.authority)
+        for number, logged in enumerate(self._history.events, 1):
+            color = self._colors.get(logged.authority)
             if color is not None:
                 style.append(("LINEBEFORE", (0, number), (0, number), 2, color))
         table.setStyle(style)
@@ -526,14 +526,14 @@ class _Document:
         return [BREAK_BEFORE_HEADING, title_paragraph(self._t("paper.told")), table, *note, Spacer(0, GAP)]
 
     def _partial_lifts(self) -> set[bytes | None]:
-        steps = self._story.timeline.steps if isinstance(self._story, RecordedHistory) else ()
+        steps = self._history.timeline.steps if isinstance(self._history, RecordedHistory) else ()
         return {step.statement for step in steps if step.what == "own_hold_lifted"}
 
     def _timeline_row(self, event: HistoryEvent, countries: Sequence[str]) -> list[Any]:
-        findings = self._story.timeline.findings if isinstance(self._story, RecordedHistory) else ()
+        findings = self._history.timeline.findings if isinstance(self._history, RecordedHistory) else ()
         alarms = [finding.number for finding in findings if alarm_source(finding.kind, finding.seen)]
         parts = zip(*(event_details(event, language, alarms) for language in self._languages), strict=True)
-        detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
+        detail = "; ".join(text_in for part in parts if (text_in := " / ".join(dict.fromkeys(part))))
         what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, event)), 8, bold=True)]
         if is_delayed(event.time_ms, event.block_time_ms):
             what.append(make_paragraph(self._t("timeline.happened_at", time=f"{utc(event.time_ms)} UTC"), 8))
@@ -557,11 +557,11 @@ class _Document:
         ]
 
     def _seals(self) -> list[Flowable]:
-        if not self._story.seals:
+        if not self._history.seals:
             return []
         head = [self._t("seal"), *(self._t(f"paper.{name}") for name in ("closes", "put_on", "read", "now"))]
         rows: list[list[Any]] = [[make_paragraph(text, 7, bold=True, color=FAINT) for text in head]]
-        rows += [self._seal(seal) for seal in self._story.seals.values()]
+        rows += [self._seal(seal) for seal in self._history.seals.values()]
         widths = [32 * mm, 27 * mm, 34 * mm, WIDTH - 123 * mm, 30 * mm]
         table = UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
         table.setStyle([("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *CELL_PADDING])
@@ -570,7 +570,7 @@ class _Document:
     def _seal(self, seal: SealHistory) -> list[Any]:
         t = self._t
         electronic = f", {t('paper.electronic', device=seal.device)}" if seal.device else ""
-        readings = "; ".join(self._reading(told, state) for told, state in seal.readings)
+        readings = "; ".join(self._reading(logged, state) for logged, state in seal.readings)
         color = INK if seal.state in ("intact", "removed") else BAD
         put_on, ended = seal.put_on, seal.ended
 
@@ -591,20 +591,20 @@ class _Document:
             make_paragraph(self._in_all_languages(now), 8, color=color),
         ]
 
-    def _reading(self, told: HistoryEvent, state: str) -> str:
+    def _reading(self, logged: HistoryEvent, state: str) -> str:
         return self._in_all_languages(
-            lambda each: labelled(each, event_title(told, each), word(each, "seal.state", state))
+            lambda each: labelled(each, event_title(logged, each), word(each, "seal.state", state))
         )
 
     def _incidents(self) -> list[Flowable]:
         title = title_paragraph(self._t("incident"))
-        if not self._story.incidents:
+        if not self._history.incidents:
             return [title, make_paragraph(self._t("paper.no_incident")), Spacer(0, GAP)]
-        rows = [(utc(told.block_time_ms), self._incident(told)) for told in self._story.incidents]
+        rows = [(utc(logged.block_time_ms), self._incident(logged)) for logged in self._history.incidents]
         return [KeepTogether([title, pairs_table(rows, 32 * mm)]), Spacer(0, GAP)]
 
-    def _incident(self, told: HistoryEvent) -> str:
-        consequence = INCIDENTS[told.payload["code"]].consequence
+    def _incident(self, logged: HistoryEvent) -> str:
+        consequence = INCIDENTS[logged.payload["code"]].consequence
 
         def followed(language: str) -> str:
             state = word(language, "movement.state", consequence)
@@ -612,17 +612,17 @@ class _Document:
                 language, "paper.consequence", state=translate(language, "paper.same") if consequence == SAME else state
             )
 
-        reported = self._t("paper.reported", name=told.statement.iss)
+        reported = self._t("paper.reported", name=logged.statement.iss)
         return "; ".join(
-            (self._in_all_languages(partial(incident, told.payload)), reported, self._in_all_languages(followed))
+            (self._in_all_languages(partial(incident, logged.payload)), reported, self._in_all_languages(followed))
         )
 
     def _checked(self) -> list[Flowable]:
         report = self._report
         parts: list[Flowable] = [BREAK_BEFORE_HEADING, title_paragraph(self._t("paper.checked"))]
-        told = zip(*(check_findings(report, self._policy, language) for language in self._languages), strict=True)
+        logged = zip(*(check_findings(report, self._policy, language) for language in self._languages), strict=True)
         rows = []
-        for number, each in enumerate(told, 1):
+        for number, each in enumerate(logged, 1):
             names, found = zip(*each, strict=True)
             rows.append((f"{number} {' / '.join(names)}", " / ".join(found)))
         parts.append(pairs_table(rows, 32 * mm, 7.5))
@@ -644,7 +644,7 @@ class _Document:
         parts += [
             Spacer(0, 2 * mm),
             make_paragraph(
-                f"{self._t('paper.verify')} comity verify {self._story.mrn}.pdf --policy POLICY", 8, bold=True
+                f"{self._t('paper.verify')} comity verify {self._history.mrn}.pdf --policy POLICY", 8, bold=True
             ),
         ]
         return parts

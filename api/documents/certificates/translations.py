@@ -28,16 +28,16 @@ WORDS = messages.catalogue("verify")
 
 
 EVENTS: dict[str, str] = {
-    kind: said[0]
-    for key, said in WORDS.items()
+    kind: translations[0]
+    for key, translations in WORDS.items()
     if key.startswith("event.") and is_certificate_kind(kind := key.removeprefix("event."))
 }
 _OPEN_OUTCOME = events_with("outcome")
 
 
-def join_translations(languages: Sequence[str], said: Callable[[str], str]) -> str:
+def join_translations(languages: Sequence[str], translations: Callable[[str], str]) -> str:
     """Join a text's translations with slashes, omitting duplicates."""
-    return " / ".join(dict.fromkeys(said(language) for language in languages))
+    return " / ".join(dict.fromkeys(translations(language) for language in languages))
 
 
 def utc(at_ms: int) -> str:
@@ -89,30 +89,30 @@ def place(text: str, language: str = "en", corridor: Corridor | None = None) -> 
     return text if name == code else f"{name} ({code})"
 
 
-def event_title(told: HistoryEvent, language: str = "en") -> str:
-    title = word(language, "event", told.statement.kind)
-    as_declared = told.event == "unload" and told.payload["as_declared"]
+def event_title(logged: HistoryEvent, language: str = "en") -> str:
+    title = word(language, "event", logged.statement.kind)
+    as_declared = logged.event == "unload" and logged.payload["as_declared"]
     return f"{title}, {translate(language, 'paper.as_declared')}" if as_declared else title
 
 
-def event_details(told: HistoryEvent, language: str = "en", alarms: Collection[int] = ()) -> list[str]:
+def event_details(logged: HistoryEvent, language: str = "en", alarms: Collection[int] = ()) -> list[str]:
     """Return the details of a timeline event. The list has the same length in every language.
 
     `alarms` has the numbers of the findings that report an alarm.
     """
-    payload = dict(told.payload)
-    answered = payload.get("findings", ()) if told.event == "answer" else ()
+    payload = dict(logged.payload)
+    answered = payload.get("findings", ()) if logged.event == "answer" else ()
     is_about_alarm = bool(answered) and all(number in alarms for number in answered)
     parts = [word(language, "alarm.state", alarm_state(payload.pop("verdict")))] if is_about_alarm else []
-    if told.event == "note" and (lifter := lifter_in(payload)):
+    if logged.event == "note" and (lifter := lifter_in(payload)):
         parts.append(translate(language, "timeline.hold_lifted", name=lifter))
     parts += payload_details(payload, language)
-    if told.happened_ms is not None and told.event in _OPEN_OUTCOME:
-        parts.append(translate(language, "timeline.then", state=word(language, "movement.state", told.state)))
-    if told.is_withheld:
+    if logged.happened_ms is not None and logged.event in _OPEN_OUTCOME:
+        parts.append(translate(language, "timeline.then", state=word(language, "movement.state", logged.state)))
+    if logged.is_withheld:
         parts.append(translate(language, "timeline.withheld"))
-    if told.lapsed:
-        parts.insert(0, translate(language, "paper.lapsed", state=word(language, "movement.state", told.lapsed)))
+    if logged.lapsed:
+        parts.insert(0, translate(language, "paper.lapsed", state=word(language, "movement.state", logged.lapsed)))
     return parts
 
 
@@ -204,5 +204,5 @@ _DETAILS: tuple[tuple[str, Callable[[Mapping[str, Any], str], str]], ...] = (
 )
 
 
-def state_words(story: CrossingHistory | CertificateReport, language: str = "en") -> str:
-    return word(language, "movement.state", story.state)
+def state_words(history: CrossingHistory | CertificateReport, language: str = "en") -> str:
+    return word(language, "movement.state", history.state)

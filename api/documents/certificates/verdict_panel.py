@@ -80,8 +80,8 @@ def _short_text(remark: Remark, language: str) -> str:
 
 
 def verdict_panel(form: Form, languages: Sequence[str], most_remarks: int) -> Table:
-    said = [printed_answers(form.assessment, language) for language in languages]
-    authentic, in_order, current = (_answer(translations) for translations in zip(*said, strict=True))
+    answers_by_language = [printed_answers(form.assessment, language) for language in languages]
+    authentic, in_order, current = (_answer(translations) for translations in zip(*answers_by_language, strict=True))
     parts = [_banner(form, languages)]
     if form.assessment.remarks:
         parts.append(_remarks(form.assessment.remarks, languages, most_remarks))

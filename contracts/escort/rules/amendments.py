@@ -96,7 +96,7 @@ def manifest_of(payload: Terms) -> tuple[bytes, int, int] | None:
     return None if manifest is None else (manifest["sha256"], manifest["lines"], manifest["mass_g"])
 
 
-def _particulars(draft: MovementDraft) -> dict[str, Any]:
+def _amendable_fields(draft: MovementDraft) -> dict[str, Any]:
     """Return everything that an amendment can change, by the names under which it is recorded."""
     mass = draft.timeline.measure(GRAMS)
     return {
@@ -121,7 +121,7 @@ def _particulars(draft: MovementDraft) -> dict[str, Any]:
 
 def restate(draft: MovementDraft, terms: Terms, kept_seals: Sequence[Seal] = ()) -> None:
     """Apply the terms, and record what they changed. A weighing among them is a reading that the sender confirms."""
-    timeline, before = draft.timeline, _particulars(draft)
+    timeline, before = draft.timeline, _amendable_fields(draft)
     new_seals, kept_seals = amended_seals(draft, terms, kept_seals)
     if draft.rules.tracks_parts_of_load:
         amend_parts(draft, terms)
@@ -149,7 +149,7 @@ def restate(draft: MovementDraft, terms: Terms, kept_seals: Sequence[Seal] = ())
         record_reading(draft, with_identity=False)
         confirm_own_findings(draft)
         draft.changes["loaded_mass_g"] = terms.get("mass_g", draft.record.loaded_mass_g)
-    changes = tuple((name, before[name], new) for name, new in _particulars(draft).items() if new != before[name])
+    changes = tuple((name, before[name], new) for name, new in _amendable_fields(draft).items() if new != before[name])
     if changes:
         _record(draft, changes)
         if draft.rules.confirming_changes_record:

@@ -47,7 +47,7 @@ from comity._contracts.escort.rules.answers import close_findings
 from comity._contracts.escort.rules.claims import is_plate_of_other_movement, other_holder
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import dismissed_at_this_lane, open_finding
-from comity._contracts.escort.rules.lanes import check_seal_count, is_lane, is_vouched_for, lane_step
+from comity._contracts.escort.rules.lanes import check_seal_count, is_confirmed_by_officer, is_lane, lane_step
 from comity._contracts.escort.rules.seals import seals_in_force
 from comity._contracts.escort.rules.stale_readings import was_signed_before
 from comity._contracts.escort.rules.terminals import may_overrule
@@ -150,7 +150,7 @@ def _read_exactly(draft: MovementDraft) -> set[tuple[str, str]]:
 def _judged(draft: MovementDraft, found: Sequence[Difference], *, is_supported: bool) -> list[Difference]:
     """Record the poor readings of a lane, and return the differences that become findings."""
     dismissed = {(each.kind, each.subject, each.expected, each.seen) for each in dismissed_at_this_lane(draft)}
-    excused = _PLATES if is_vouched_for(draft) else ()
+    excused = _PLATES if is_confirmed_by_officer(draft) else ()
     identified = [each for each in found if each.is_poor and each.part in _tags_read(draft)]
     if identified and draft.passage.get("strictness") != STRICT:
         found = [each for each in found if each not in identified]

@@ -32,7 +32,7 @@ from comity._contracts.escort.lane_steps import (
     BLOCKING_FLAGS,
     FOR_FIGURES,
     LANE_STEPS,
-    VOUCHED_MS,
+    OFFICER_CONFIRMATION_MS,
     WEIGH_IN,
     WEIGH_OUT,
     expected_seals,
@@ -66,10 +66,10 @@ def lane_step(draft: MovementDraft) -> str:
     return str(draft.passage.get("step", draft.event))
 
 
-def is_vouched_for(draft: MovementDraft) -> bool:
+def is_confirmed_by_officer(draft: MovementDraft) -> bool:
     """Return whether an officer has just said that this truck stands at the sender's lane."""
     recent = draft.additions.assistance[-1:]
-    return any(each.lane == draft.by and draft.time_ms - each.recorded_ms <= VOUCHED_MS for each in recent)
+    return any(each.lane == draft.by and draft.time_ms - each.recorded_ms <= OFFICER_CONFIRMATION_MS for each in recent)
 
 
 # "Clearances": a clearance opens a barrier, so neither side may obtain one for the other's lane.
@@ -159,7 +159,7 @@ def _may_pass(draft: MovementDraft, step: str) -> bool:
     if not is_done(step, timeline.milestone, is_empty=draft.extension.empty, is_at_border=at_border_ms is not None):
         return False
     if step in (WEIGH_IN, WEIGH_OUT):
-        return "tare_g" in draft.payload or is_vouched_for(draft)
+        return "tare_g" in draft.payload or is_confirmed_by_officer(draft)
     # Otherwise a truck that was let through by hand would leave a clearance for anybody who copies its plates.
     is_recent = draft.time_ms - timeline.steps[-1].recorded_ms <= draft.parameters.offer_lapse_s * 1000
-    return bool(draft.new_steps) or is_recent or is_vouched_for(draft)
+    return bool(draft.new_steps) or is_recent or is_confirmed_by_officer(draft)

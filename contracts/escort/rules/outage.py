@@ -100,6 +100,6 @@ def refer_to_both_sides(draft: MovementDraft) -> None:
     for side in (draft.plan.departure, draft.plan.destination):
         for each in found:
             open_finding(draft, FindingKind(each.kind), each.subject, seen=each.summary or None, authority=side)
-        is_told = any(each.authority == side for each in draft.timeline.open_findings())
-        if not is_told and not BLOCKING_FLAGS.isdisjoint(draft.timeline.flags):
+        is_reported = any(each.authority == side for each in draft.timeline.open_findings())
+        if not is_reported and not BLOCKING_FLAGS.isdisjoint(draft.timeline.flags):
             open_finding(draft, FindingKind.REPORTED, seen=CROSSED_DESPITE_STOP, authority=side)

@@ -162,7 +162,7 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
         fix_the_estimate(draft)
     is_dismissed = _repeats_dismissed_weighing(draft)
     if not is_dismissed:
-        _take_particulars(draft)
+        _adopt_stated_fields(draft)
     is_weighed_now = "mass_g" in payload and not is_dismissed
     if "mass" in draft.passage.get("unread", ()):
         _note_unread_mass(draft)
@@ -206,7 +206,7 @@ def _compare_after_discharge(draft: MovementDraft) -> None:
         open_finding(draft, FindingKind.MASS, expected=expected_g, seen=goods_g)
 
 
-def _take_particulars(draft: MovementDraft) -> None:
+def _adopt_stated_fields(draft: MovementDraft) -> None:
     payload = draft.payload
     if "tare_g" in payload:
         take_tare(draft, payload["tare_g"])

@@ -15,7 +15,7 @@ from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.crossing_history import CrossingHistory
 from comity._contracts.verdict import remarks
 from comity._contracts.verdict.lifted_refusals import of_lifted_refusals
-from comity._contracts.verdict.movement import Consignment, MovementSummary, added_up, summarise, summarise_shown
+from comity._contracts.verdict.movement import CarriedGoods, MovementSummary, added_up, summarise, summarise_shown
 from comity._contracts.verdict.remark import Remark, worst_first
 from comity._contracts.verdict.table import classified
 
@@ -25,11 +25,11 @@ Declarations = Mapping[str, Declaration | None]
 
 
 def assess_certificate(report: CertificateReport) -> Assessment:
-    certificate, story, record = report.certificate, report.story, report.record
-    if not report.holds or certificate is None or story is None or report.quorum is None:
+    certificate, history, record = report.certificate, report.history, report.record
+    if not report.holds or certificate is None or history is None or report.quorum is None:
         return Assessment(authentic=False, later_format=report.needs_later_release)
     states = {key: value for key, value, _ in certificate.states or ()}
-    raws = {ucr: states.get(declaration_key(ucr)) for ucr in story.plan["declarations"]}
+    raws = {ucr: states.get(declaration_key(ucr)) for ucr in history.plan["declarations"]}
     declarations = {ucr: None if raw is None else decode_declaration(raw) for ucr, raw in raws.items()}
     if record is None:
         summary = None
@@ -38,7 +38,7 @@ def assess_certificate(report: CertificateReport) -> Assessment:
         summary = summarise(record, filter(None, declarations.values()), None)
     else:
         summary = summarise_shown(record, states)
-    found = [*(summary.remarks if summary else ()), *_of_missing_records(certificate, story, record, declarations)]
+    found = [*(summary.remarks if summary else ()), *_of_missing_records(certificate, history, record, declarations)]
     if record is not None and record.timeline is not None:
         statements = [each for _, each in certificate.statements]
         for export in filter(None, declarations.values()):
@@ -54,12 +54,12 @@ def assess_certificate(report: CertificateReport) -> Assessment:
 
 
 def _of_missing_records(
-    certificate: Certificate, story: CrossingHistory, record: Movement | None, declarations: Declarations
+    certificate: Certificate, history: CrossingHistory, record: Movement | None, declarations: Declarations
 ) -> Iterator[Remark]:
     """Yield which records the file lacks, and the bad news that its statements have of them."""
     statements = [each for _, each in certificate.statements]
     if record is None:
-        yield from (*classified("movement", story.state), *remarks.not_shown("record"))
+        yield from (*classified("movement", history.state), *remarks.not_shown("record"))
     if record is None or record.timeline is None:
         yield from remarks.of_statements(statements, certificate.mrn, with_incidents=record is None)
     for ucr in (ucr for ucr, each in declarations.items() if each is None):
@@ -77,7 +77,8 @@ def _overview(
         vehicle=summary.vehicle,
         carrier=plan.carrier,
         goods=tuple(
-            _goods(goods.get(ucr, Consignment(ucr, (), {}, None)), each, plan.mrn) for ucr, each in declarations.items()
+            _goods(goods.get(ucr, CarriedGoods(ucr, (), {}, None)), each, plan.mrn)
+            for ucr, each in declarations.items()
         ),
         exit_post=_place(corridor, plan.exit_post),
         entry_post=_place(corridor, plan.entry_post),
@@ -88,7 +89,7 @@ def _overview(
     )
 
 
-def _goods(carried: Consignment, declaration: Declaration | None, mrn: str) -> Goods:
+def _goods(carried: CarriedGoods, declaration: Declaration | None, mrn: str) -> Goods:
     if declaration is None:
         return Goods(carried.ucr, carried.carried_g)
     declared = remarks.declared_items(declaration)

@@ -203,7 +203,7 @@ class IndexedArchive:
         return Untrue("history_differs", f"it {found} {seen} entries that were read here before. {advice}")
 
     def _open_store(self) -> CheckedStore:
-        is_told = False
+        is_reported = False
         while self._path is not None:
             try:
                 secret = _secret(f"content {CONTENT_VERSION}")
@@ -212,9 +212,9 @@ class IndexedArchive:
                 _migrate_last_read(self._path)
                 return CheckedStore(self._path, secret)
             except StoreBusy:
-                if not is_told:
+                if not is_reported:
                     click.echo(f"waiting for another command that uses {self._path}", err=True)
-                is_told = True
+                is_reported = True
             except OSError as error:
                 advice = "no index is kept, so every entry is read. XDG_CACHE_HOME and --index choose other folders"
                 click.echo(f"{error.filename}: {error.strerror}: {advice}", err=True)

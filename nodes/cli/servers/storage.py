@@ -55,7 +55,7 @@ def _read_progress() -> Iterator[Callable[[str, int], None]]:
 
 
 def _as_json(report: StorageReport) -> dict[str, Any]:
-    promise, intent = report.promise, report.intent
+    watermark, intent = report.watermark, report.intent
     return {
         "directory": str(report.directory),
         "verdict": report.verdict,
@@ -68,9 +68,9 @@ def _as_json(report: StorageReport) -> dict[str, Any]:
             "vote": report.vote,
             "first_index": report.first_index,
             "last_index": report.last_index,
-            "signed_at_most": promise.ceiling if promise else None,
-            "last_signed_size": intent.size if intent else promise.size if promise else None,
-            "never_sign_up_to": promise.floor if promise else None,
+            "signed_at_most": watermark.ceiling if watermark else None,
+            "last_signed_size": intent.size if intent else watermark.size if watermark else None,
+            "never_sign_up_to": watermark.floor if watermark else None,
         },
     }
 
@@ -87,8 +87,8 @@ def _print(report: StorageReport) -> None:
         click.echo(
             f"term {report.term}, vote {report.vote or 'none'}, Raft log {report.first_index}..{report.last_index}"
         )
-    if report.promise is not None:
-        click.echo(f"signed at most size {report.promise.ceiling}")
+    if report.watermark is not None:
+        click.echo(f"signed at most size {report.watermark.ceiling}")
 
 
 @storage.command("check")

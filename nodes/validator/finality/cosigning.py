@@ -214,7 +214,7 @@ class FinalityTracker:
         # Validators that signed a different root, with its size. Watched until they sign our root at that size or
         # later.
         self._watched: dict[str, int] = {}
-        self._vouched: dict[str, tuple[int, bytes]] = {}
+        self._attested: dict[str, tuple[int, bytes]] = {}
         if final_note is not None:
             self._restore(final_note)
 
@@ -350,12 +350,12 @@ class FinalityTracker:
         """Watch a validator that signed a different root, and keep its next signature of our root at `size` or
         later.
         """
-        if signer not in self._vouched or self._vouched[signer][0] < size:
+        if signer not in self._attested or self._attested[signer][0] < size:
             self._watched[signer] = max(size, self._watched.get(signer, 0))
 
-    def vouched(self, signer: str, size: int) -> bytes | None:
+    def attested(self, signer: str, size: int) -> bytes | None:
         """Return a note in which a watched validator signed our root at `size` or later, or None."""
-        found = self._vouched.get(signer)
+        found = self._attested.get(signer)
         return found[1] if found is not None and found[0] >= size else None
 
     def _record_watched(self, size: int, root: bytes, lines: Sequence[NoteSignature]) -> None:
@@ -368,7 +368,7 @@ class FinalityTracker:
                 verify_cosignature(known[1], body, line)
             except (Untrue, Malformed):
                 continue
-            self._vouched[line.name] = size, format_note(Note(body, (line,)))
+            self._attested[line.name] = size, format_note(Note(body, (line,)))
             del self._watched[line.name]
 
     def signed_note(self, size: int) -> bytes | None:

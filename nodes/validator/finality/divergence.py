@@ -126,14 +126,14 @@ class DivergenceMonitor:
                 )
         return None
 
-    def may_resume(self, heard: Iterable[str], now_s: float) -> bool:
+    def may_resume(self, responders: Iterable[str], now_s: float) -> bool:
         """Return whether to resume after a halt in doubt. Call once a second.
 
-        `heard` has the reachable validators, including this one. If our root is right, those that have not contradicted
-        us will sign it once we resume.
+        `responders` has the reachable validators, including this one. If our root is right, those that have not
+        contradicted us will sign it once we resume.
         """
         running_s = self._running_time(now_s)
-        others = set(heard).difference(*self._signers.values())
+        others = set(responders).difference(*self._signers.values())
         if running_s < self._resume_s or not self._policy.quorum_met_by(others):
             return False
         self._open = {signer: (size, running_s) for signer, (size, _) in self._open.items()}

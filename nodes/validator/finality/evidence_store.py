@@ -119,7 +119,7 @@ class EvidenceStore:
         size = lie.checkpoint.size
         found: list[tuple[SignedHead, int]] = []
         for line in parse_note(lie.note).signatures:
-            note = self._finality.vouched(line.name, size)
+            note = self._finality.attested(line.name, size)
             if note is not None:
                 found.append((SignedHead(note), SELF_CONTRADICTION))
         final = self._chain.cosigned_at_or_after(size)

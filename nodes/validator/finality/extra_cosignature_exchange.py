@@ -105,8 +105,10 @@ class ExtraCosignatureExchange:
         if draft is None:
             return
         now_s = self._clock.monotonic_s()
-        if draft.told_s is None or (not self.further.is_complete(draft) and now_s - draft.told_s >= self._interval_s):
-            draft.told_s = now_s
+        if draft.broadcast_s is None or (
+            not self.further.is_complete(draft) and now_s - draft.broadcast_s >= self._interval_s
+        ):
+            draft.broadcast_s = now_s
             self._broadcast(draft)
         due = [
             each for each in self.further.unsigned(draft) if self._feeds[each.name].is_due(self._clock.monotonic_s())

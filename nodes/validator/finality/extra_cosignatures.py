@@ -84,7 +84,7 @@ class CosignatureDraft:
     lines: tuple[NoteSignature, ...]
     signed: frozenset[str]
     begun_s: float
-    told_s: float | None = None  # when we last broadcast it
+    broadcast_s: float | None = None  # when we last broadcast it
     answered_s: float | None = None  # when we last broadcast it because a peer lacked a line
     further: dict[Line, NoteSignature] = field(default_factory=dict)
     # How many of these are in the stored note.
@@ -180,7 +180,7 @@ class ExtraCosignatureCollector:
             if self._answered_s is not None and monotonic_s - self._answered_s < MIN_ANSWER_S:
                 return None
             self._answered_s = monotonic_s
-            if not self._vouched(Checkpoint(self._chain.genesis.origin, size, root), lines):
+            if not self._attested(Checkpoint(self._chain.genesis.origin, size, root), lines):
                 return None
             draft = self._open(size, root, lines, monotonic_s, now_s)
             if draft is None:
@@ -201,7 +201,7 @@ class ExtraCosignatureCollector:
         draft.answered_s = monotonic_s
         return True
 
-    def _vouched(self, checkpoint: Checkpoint, lines: Sequence[NoteSignature]) -> bool:
+    def _attested(self, checkpoint: Checkpoint, lines: Sequence[NoteSignature]) -> bool:
         """Return whether an extra cosigner has signed this checkpoint. Only then do we sign it too."""
         body = checkpoint_body(checkpoint)
         for line in lines:

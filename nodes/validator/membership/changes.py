@@ -406,7 +406,7 @@ class MembershipCoordinator:
     def lacks_entries(self) -> bool:
         return self._node.lacks_entries()
 
-    def heard(self, peer: str, executed_size: int, *, lacks_entries: bool = False) -> None:
+    def received(self, peer: str, executed_size: int, *, lacks_entries: bool = False) -> None:
         """Record the executed ledger size that a peer has reported, and whether it is still fetching entries."""
         self._lacks_entries[peer] = lacks_entries
         self._sizes[peer] = executed_size

@@ -144,7 +144,7 @@ class Roster:
         self._strangers: dict[str, str] = {}
         self._verified_notes: dict[tuple[bytes, bytes], MembershipChange] = {}
         # How many of the hints a member of every authority has reported.
-        self._vouched = 0
+        self._attested = 0
         # The registers that an incoming append would produce, while Raft decides whether to accept it.
         self._offered: dict[bytes, MembershipRegister] = {}
         self._joint = False
@@ -279,7 +279,7 @@ class Roster:
 
         The change must be committed here, or reported as committed by a member of every authority.
         """
-        for placed in (*self._placed[: self._recorded + 1], *self._hints[: self._vouched]):
+        for placed in (*self._placed[: self._recorded + 1], *self._hints[: self._attested]):
             if name in placed.register.retired:
                 return placed.register.number
         return None
@@ -472,7 +472,7 @@ class Roster:
         if any(hint.note != self._placed[number].note for number, hint in self._numbered_hints() if number <= done):
             self._hints.clear()
         self._hints = [hint for number, hint in self._numbered_hints() if number > done]
-        self._count_vouched()
+        self._count_attested()
         return True
 
     def _numbered_hints(self) -> list[tuple[int, _IndexedRegister]]:
@@ -541,7 +541,7 @@ class Roster:
             if member is None or member.party != stranger_of:
                 return False
             self._strangers[peer] = member.party
-        before, vouched = [hint.note for hint in self._hints], self._vouched
+        before, attested = [hint.note for hint in self._hints], self._attested
         shown_before = dict(self._reported)
         self._reported[peer] = shown
         hints = self._best_hints()
@@ -556,8 +556,8 @@ class Roster:
                 self._reported = shown_before
                 raise
             self._hints = hints
-        self._count_vouched()
-        return [hint.note for hint in self._hints] != before or self._vouched != vouched
+        self._count_attested()
+        return [hint.note for hint in self._hints] != before or self._attested != attested
 
     def _verify(self, register: MembershipRegister, note: bytes) -> MembershipChange:
         """Verify a note against a register, caching the result for all peers."""
@@ -585,13 +585,13 @@ class Roster:
         }
         return len(found.intersection(self.committed.authorities))
 
-    def _count_vouched(self) -> None:
+    def _count_attested(self) -> None:
         tellers, everybody = self._reports(), len(self.committed.authorities)
-        self._vouched = 0
+        self._attested = 0
         for hint in self._hints:
             if self._support(hint.register.number, hint.note, tellers) < everybody:
                 break
-            self._vouched += 1
+            self._attested += 1
 
     def _best_hints(self) -> list[_IndexedRegister]:
         """Choose the chain of hints: for each number, the note that the most authorities report."""

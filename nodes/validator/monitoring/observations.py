@@ -109,7 +109,7 @@ def _ordering_obstacle(sources: StatusSources) -> Iterator[Observation]:
 
 def impairments(sources: StatusSources, final_lag_ms: int) -> Iterator[Observation]:
     """Yield what is amiss although the validator can take statements, the weightiest first."""
-    name, floor = sources.config.name, sources.promises.floor
+    name, floor = sources.config.name, sources.signing_watermark.floor
     if (why := sources.execution.key_trouble) is not None:
         yield Observation("key_unavailable", name, f"cosigns nothing until its key is back: {why}")
     if (why := sources.ordering.objection_to(sources.clock.now_ms())) is not None:
@@ -200,11 +200,11 @@ def _peers(sources: StatusSources) -> Iterator[Observation]:
 def _outdated_peers(sources: StatusSources) -> Iterator[Observation]:
     """Yield the peers that cannot execute the contracts in force, even if they are offline."""
     for peer in sorted(sources.roster.members()):
-        said = sources.versions.said(peer)
-        if said is not None and () < release_number(said.release) < release_number(current_release()):
+        announced = sources.versions.announced_by(peer)
+        if announced is not None and () < release_number(announced.release) < release_number(current_release()):
             for name, version in contracts_in_force(sources).items():
-                if (needed := first_release(name, version)) and not has_version(said.release, name, version):
-                    cause = f"it runs {said.release}, but {name} {version} is in force and needs {needed}"
+                if (needed := first_release(name, version)) and not has_version(announced.release, name, version):
+                    cause = f"it runs {announced.release}, but {name} {version} is in force and needs {needed}"
                     yield Observation("release_needed", peer, cause)
 
 

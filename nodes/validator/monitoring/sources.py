@@ -48,7 +48,7 @@ class StatusSources:
     metrics: Metrics
     stores: Stores[RecordIndex, LogIndex, StateLists]
     chain: Chain
-    promises: SigningWatermark
+    signing_watermark: SigningWatermark
     scrub: Scrubber
     roster: Roster
     participation: MembershipView

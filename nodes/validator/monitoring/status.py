@@ -17,7 +17,7 @@ from comity._nodes.validator.monitoring.sources import StatusSources
 
 CATCHING_UP_BLOCKS = observations.CATCHING_UP_BLOCKS
 LATE_FINAL_MS = observations.LATE_FINAL_MS
-_SAID_AFTER_READY = ("signs_nothing_yet", "peer_cut_off", "place_not_confirmed", "peer_outvoted")
+_REPORTED_AFTER_READY = ("signs_nothing_yet", "peer_cut_off", "place_not_confirmed", "peer_outvoted")
 # The most evidence summaries in a status. `comity evidence` lists all.
 EVIDENCE_WORDS_MAX = 16
 
@@ -127,7 +127,7 @@ class StatusReport:
         for each in observations.obstacles(self._sources):
             return False, each.code, each.cause
         for each in observations.impairments(self._sources, self.final_lag_ms()):
-            return True, each.code, f"ready; {each.cause}" if each.code in _SAID_AFTER_READY else each.cause
+            return True, each.code, f"ready; {each.cause}" if each.code in _REPORTED_AFTER_READY else each.cause
         return True, "ready", "ready"
 
     def _conditions(self) -> list[Condition]:
@@ -170,7 +170,7 @@ class StatusReport:
                 "faults": scrub.faults,
             },
             "order": {"first": self._sources.stores.base + 1, "last": sources.ordering.last_index},
-            "never_sign_up_to": sources.promises.floor,
+            "never_sign_up_to": sources.signing_watermark.floor,
         }
 
     def latest_final(self) -> tuple[int, bytes] | None:
@@ -289,10 +289,10 @@ class StatusReport:
     def protocols(self) -> list[validator_pb2.ProtocolSpoken]:
         """Return the protocol versions that each member has announced."""
         versions = self._sources.versions
-        spoken = []
+        protocols = []
         for name in sorted({*self._sources.roster.members(), self._sources.config.name}):
-            announced = versions.said(name)
-            spoken.append(
+            announced = versions.announced_by(name)
+            protocols.append(
                 validator_pb2.ProtocolSpoken(
                     validator=name,
                     lowest=announced.versions.lowest if announced else 0,
@@ -302,7 +302,7 @@ class StatusReport:
                     unknown_messages=versions.unknown.get(name, 0),
                 )
             )
-        return spoken
+        return protocols
 
     # --- gauges -------------------------------------------------------------------------------------------------------
 
@@ -349,7 +349,7 @@ class StatusReport:
             "scrub_passes": sources.scrub.passes,
             "scrub_last_pass_seconds": (sources.scrub.last_pass_ms or 0) / 1000,
             "scrub_faults": sources.scrub.faults,
-            "never_sign_up_to": sources.promises.floor,
+            "never_sign_up_to": sources.signing_watermark.floor,
             "halted": sources.halt_reason() is not None,
             "order_first_index": sources.stores.order.first_index(),
             "catching_up_by_snapshot": catch_up.wanted,

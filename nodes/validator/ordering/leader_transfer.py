@@ -56,7 +56,7 @@ class LeadershipTransfer:
             self._last_target = others[after % len(others)]
             self._ordering.transfer_leadership(self._last_target)
 
-    def heard(self, peer: str, side: str) -> None:
+    def received(self, peer: str, side: str) -> None:
         """Record which side a peer wants to lead. It is empty if the peer has no preference or is not fit to lead."""
         if side == self._side:
             self._agreed_s[peer] = self._clock.monotonic_s()

@@ -30,7 +30,7 @@ class PeerClocks:
     def _monotonic_ms(self) -> int:
         return int(self._clock.monotonic_s() * 1000)
 
-    def heard(self, peer: str, time_ms: int) -> None:
+    def received(self, peer: str, time_ms: int) -> None:
         """Record the time that a peer has just reported; 0 means that it reported none."""
         if time_ms:
             self._offset_ms[peer] = time_ms - self._monotonic_ms()

@@ -87,7 +87,7 @@ class RaftOrdering:
         clock: Clock,
         disk: Executor,
         on_appended: Callable[[Sequence[Entry]], None],
-        promise: Callable[[], bytes | None],
+        watermark: Callable[[], bytes | None],
         on_leadership: Callable[[], None],
         on_behind: Callable[[str, int], None],
         on_refused: Callable[[str, str], None],
@@ -117,7 +117,7 @@ class RaftOrdering:
         self._silenced: dict[str, tuple[float, str]] = {}
         self._on_refused = on_refused
         self._on_appended = on_appended
-        self._promise = promise
+        self._watermark = watermark
         self._on_leadership = on_leadership
         self._on_behind = on_behind
         # Pending reads. The prefix differs at each start, so a stale response from before a restart matches no read.
@@ -521,17 +521,17 @@ class RaftOrdering:
         """Write the hard state and entries, retrying while the disk is full. Dependent messages wait until this
         returns.
         """
-        promise = self._promise() if entries else None
+        watermark = self._watermark() if entries else None
         while True:
             if sync:
                 self.disk_health.began()
             try:
                 if sync and self.disk_health.smoothed_s > INLINE_SYNC_S:
                     await asyncio.get_running_loop().run_in_executor(
-                        self._disk, lambda: self._store.write(hard_state, entries, sync=sync, promise=promise)
+                        self._disk, lambda: self._store.write(hard_state, entries, sync=sync, watermark=watermark)
                     )
                 else:
-                    self._store.write(hard_state, entries, sync=sync, promise=promise)
+                    self._store.write(hard_state, entries, sync=sync, watermark=watermark)
             except StoreUnavailable as error:
                 self.disk_health.given_up()
                 await self._wait_for_disk(error)

@@ -34,7 +34,7 @@ _IDENTITY = b"n"
 _STATE = b"s"
 _BASE = b"b"
 _DELETED = b"d"
-_PROMISE = b"p"
+_WATERMARK = b"p"
 _CHANGE = b"c"
 _AFTER_CHANGES = b"d"
 _ENTRY = b"e"
@@ -187,13 +187,13 @@ class RaftStore:
         elif found != identity:
             raise UnknownDurableState(f"raft log: belongs to another node or network than {node}")
         self._hard_state = _decode_state(store.get(_STATE))
-        self._promise = store.get(_PROMISE)
+        self._watermark = store.get(_WATERMARK)
         stored = store.get(_BASE)
         self._base = _LogBase(0, 0, membership) if stored is None else _decode_base(stored)
         self._finish_deleting()
         self._load_bounds()
 
-    PROMISE_KEY = _PROMISE
+    WATERMARK_KEY = _WATERMARK
 
     @staticmethod
     def is_new(store: Store) -> bool:
@@ -210,7 +210,7 @@ class RaftStore:
             base, until = decoded.index, decoded.until
         last = next(store.iterate(_key(max(base, until) + 1), _AFTER_ENTRIES, reverse=True), None)
         end = base if last is None else _entry(*last).index
-        return _decode_state(store.get(_STATE)), base + 1, end, store.get(_PROMISE)
+        return _decode_state(store.get(_STATE)), base + 1, end, store.get(_WATERMARK)
 
     def _load_bounds(self) -> None:
         base = self._base
@@ -421,21 +421,21 @@ class RaftStore:
     # --- writes by the Ready loop ------------------------------------------------------------------------------------
 
     @property
-    def promise(self) -> bytes | None:
+    def watermark(self) -> bytes | None:
         """The encoded signing watermark that was last synced to disk."""
-        return self._promise
+        return self._watermark
 
     def check(self) -> None:
         """Raise UnknownDurableState if the store can no longer be used."""
-        self._store.get(_PROMISE)
+        self._store.get(_WATERMARK)
 
-    def put_promise(self, promise: bytes) -> None:
+    def put_watermark(self, watermark: bytes) -> None:
         """Write and sync an encoded signing watermark."""
-        self._store.write({_PROMISE: promise}, sync=True)
-        self._promise = promise
+        self._store.write({_WATERMARK: watermark}, sync=True)
+        self._watermark = watermark
 
     def write(
-        self, hard_state: HardState | None, entries: Sequence[Entry], *, sync: bool, promise: bytes | None = None
+        self, hard_state: HardState | None, entries: Sequence[Entry], *, sync: bool, watermark: bytes | None = None
     ) -> None:
         """Write the hard state, entries and signing watermark in one atomic batch.
 
@@ -465,11 +465,11 @@ class RaftStore:
             batch[_STATE] = _encode_state(hard_state)
         if not batch:
             return
-        if promise is not None:
-            batch[_PROMISE] = promise
+        if watermark is not None:
+            batch[_WATERMARK] = watermark
         self._store.write(batch, sync=sync)
-        if promise is not None and sync:
-            self._promise = promise
+        if watermark is not None and sync:
+            self._watermark = watermark
         self._changes = changes
         if hard_state is not None:
             self._hard_state = hard_state
@@ -519,7 +519,7 @@ def verify_log(store: Store, step_entries: int) -> Iterator[tuple[int, int]]:
     if marked is not None:
         raise UnknownDurableState(f"raft log: ends at {index}, before the change marked at {marked[0].hex()}")
     # Read the remaining records: the store verifies their checksums, and the hard state is decoded as well.
-    for key in (_IDENTITY, _STATE, _BASE, _DELETED, _PROMISE):
+    for key in (_IDENTITY, _STATE, _BASE, _DELETED, _WATERMARK):
         size += len(store.get(key) or b"")
     state = _decode_state(store.get(_STATE))
     if term > state.term or state.commit > index:

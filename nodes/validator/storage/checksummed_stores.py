@@ -95,12 +95,12 @@ def open_checksummed(
     `name` is the path to show in errors, if it differs from `path`.
     """
     log = structlog.get_logger().bind(part="store", store=str(path))
-    told_s = time.monotonic()
+    reported_s = time.monotonic()
 
     def rewritten(records: int) -> None:
-        nonlocal told_s
-        if time.monotonic() - told_s >= PROGRESS_S:
-            told_s = time.monotonic()
+        nonlocal reported_s
+        if time.monotonic() - reported_s >= PROGRESS_S:
+            reported_s = time.monotonic()
             log.info("store_is_rewritten_with_checksums", records=records)
 
     # All validators write the same data: with equal buffer sizes they would all compact in the same second.

@@ -128,7 +128,7 @@ def open_stores(
         if not first and RaftStore.is_new(order_store):
             raise _missing_store_error(config, "order")
         order = RaftStore(order_store, node=config.name, network=identity.network, membership=identity.membership)
-        repaired = order.promise is not None and WatermarkRecord.decode(order.promise).floor > 0
+        repaired = order.watermark is not None and WatermarkRecord.decode(order.watermark).floor > 0
         if not first and not repaired and not files.exists(config.data / "ledger"):
             raise _missing_store_error(config, "ledger")
         ledger = open_store(config.data / "ledger")

@@ -81,7 +81,7 @@ class StorageReport:
     vote: str | None = None
     first_index: int | None = None
     last_index: int | None = None
-    promise: WatermarkRecord | None = None
+    watermark: WatermarkRecord | None = None
     intent: SigningIntent | None = None
 
     @property
@@ -90,7 +90,7 @@ class StorageReport:
             return "replace"
         if self.ledger.fault is None:
             return "later_format" if self._has_later_format else "whole"
-        return "repairable" if self.promise is not None or self.order.is_later_format else "replace"
+        return "repairable" if self.watermark is not None or self.order.is_later_format else "replace"
 
     @property
     def _has_later_format(self) -> bool:
@@ -190,10 +190,10 @@ def _check(data: Path, on_progress: Progress) -> StorageReport:
     if report.order.fault is None and (data / ROLLBACK_MARKER).exists():
         report.order.fault = (data / ROLLBACK_MARKER).read_text(errors="replace")
     if report.verdict == "whole":
-        promise, intent = report.promise, report.intent
-        if promise is not None and promise.floor == 0 and (intent.size if intent else 0) < promise.size:
+        watermark, intent = report.watermark, report.intent
+        if watermark is not None and watermark.floor == 0 and (intent.size if intent else 0) < watermark.size:
             report.ledger.fault = (
-                f"according to the Raft log, size {promise.size} was signed, but the ledger has only "
+                f"according to the Raft log, size {watermark.size} was signed, but the ledger has only "
                 f"{intent.size if intent else 0}: it is an older copy"
             )
     return report
@@ -235,9 +235,9 @@ def read_obsolete_records(store: Store) -> None:
 def _read_raft_state(report: StorageReport, store: Store) -> None:
     if RaftStore.is_new(store):
         raise UnknownDurableState("the Raft log does not name its validator: its records are lost")
-    state, first, last, promise = RaftStore.positions(store)
+    state, first, last, watermark = RaftStore.positions(store)
     report.term, report.vote, report.first_index, report.last_index = state.term, state.vote, first, last
-    report.promise = None if promise is None else WatermarkRecord.decode(promise)
+    report.watermark = None if watermark is None else WatermarkRecord.decode(watermark)
 
 
 def _read_intent(report: StorageReport, store: Store) -> None:
@@ -269,20 +269,20 @@ def _repair(data: Path, on_progress: Progress) -> tuple[StorageReport, RepairRes
         raise RepairRefused("a later release has written this folder: check and repair it with that release")
     if report.order.fault is not None:
         raise RepairRefused(f"the Raft log is damaged: {report.order.fault}; {REPLACE}")
-    promise = report.promise
-    if promise is None:
+    watermark = report.watermark
+    if watermark is None:
         raise RepairRefused(
             f"the ledger is damaged ({report.ledger.fault}), and there is no other record of what was signed, "
             f"because this release never ran on it; {REPLACE}"
         )
     # A readable intent in the ledger may not be the latest one, but the ceiling is never too low.
-    floor = max(promise.ceiling, promise.floor, report.intent.size if report.intent else 0)
+    floor = max(watermark.ceiling, watermark.floor, report.intent.size if report.intent else 0)
     order = open_checksummed(data / ORDER)
     try:
-        kept = promise
-        if report.intent is not None and report.intent.size > promise.size and report.ledger.fault is None:
-            kept = promise.knowing(report.intent)
-        order.write({RaftStore.PROMISE_KEY: replace(kept, floor=floor).encode()}, sync=True)
+        kept = watermark
+        if report.intent is not None and report.intent.size > watermark.size and report.ledger.fault is None:
+            kept = watermark.knowing(report.intent)
+        order.write({RaftStore.WATERMARK_KEY: replace(kept, floor=floor).encode()}, sync=True)
     finally:
         order.close()
         give_to_owner(data / ORDER, data / ORDER)

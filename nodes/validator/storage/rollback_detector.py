@@ -65,7 +65,7 @@ class RollbackDetector:
             # Sizes up to the evicted one can no longer be checked.
             self._ceiling = max(self._ceiling, self._signed.popitem(last=False)[0])
 
-    def heard(self, peer: str, message: peer_pb2.Cosignatures) -> None:
+    def received(self, peer: str, message: peer_pb2.Cosignatures) -> None:
         """Keep a peer's newest cosignature, in case the peer loses it. The peer verifies it; we do not."""
         if peer in self._peer_cosignatures and message.size <= self._peer_cosignatures[peer].size:
             return
@@ -73,7 +73,7 @@ class RollbackDetector:
         if own and len(message.root) == ROOT_BYTES:
             self._peer_cosignatures[peer] = peer_pb2.Cosignatures(size=message.size, root=message.root, lines=own[:1])
 
-    def told(self, peer: str) -> peer_pb2.Cosignatures | None:
+    def reminder_for(self, peer: str) -> peer_pb2.Cosignatures | None:
         """Return the newest cosignature that a peer has reported."""
         return self._peer_cosignatures.get(peer)
 

@@ -36,7 +36,7 @@ from comity._nodes.validator.finality.cosigning import SigningIntent
 from comity._nodes.validator.machine.small_records import read_small_record
 from comity._nodes.validator.ordering.blocks import decode_block
 
-MAX_PROMISE_BYTES = 512
+MAX_WATERMARK_BYTES = 512
 # Bytes of the Raft log read at a time when computing the first ceiling.
 READ_MAX_BYTES = 4 * 1024 * 1024
 # Unexecuted log entries that are tracked individually; older ones are merged.
@@ -73,7 +73,7 @@ class WatermarkRecord:
     def decode(cls, data: bytes) -> WatermarkRecord:
         """Decode a stored record. Raises UnknownDurableState."""
         types = {"ceiling": int, "size": int, "root": bytes, "time_s": int, "floor": int}
-        return cls(**read_small_record(data, "record of what may have been signed", MAX_PROMISE_BYTES, **types))
+        return cls(**read_small_record(data, "record of what may have been signed", MAX_WATERMARK_BYTES, **types))
 
     def knowing(self, intent: SigningIntent | None) -> WatermarkRecord:
         """Return a copy updated with `intent`, or this record if the intent is missing or older."""
@@ -87,10 +87,10 @@ class WatermarkStore(Protocol):
     """The store that holds the watermark and the Raft log: `nodes.validator.ordering.raft_store.RaftStore`."""
 
     @property
-    def promise(self) -> bytes | None:
+    def watermark(self) -> bytes | None:
         """The encoded watermark that was last synced to disk."""
 
-    def put_promise(self, promise: bytes) -> None: ...
+    def put_watermark(self, watermark: bytes) -> None: ...
 
     def first_index(self) -> int: ...
 
@@ -128,7 +128,7 @@ class SigningWatermark:
         self._order = order
         self._chain = chain
         self._log = structlog.get_logger().bind(part="promises")
-        stored = order.promise
+        stored = order.watermark
         known = WatermarkRecord(0) if stored is None else WatermarkRecord.decode(stored)
         if stored is not None:
             _check(known, chain, intent)
@@ -137,10 +137,10 @@ class SigningWatermark:
             # This may not be the first ledger rebuilt after the repair: an earlier one may have signed above the floor
             # before it was lost too.
             known = replace(known, floor=known.ceiling)
-            order.put_promise(known.encode())
+            order.put_watermark(known.encode())
         if stored is None or known.ceiling < chain.size:
             known = replace(known, ceiling=max(known.ceiling, chain.size) + self._unexecuted())
-            order.put_promise(known.encode())
+            order.put_watermark(known.encode())
         self._at_start = known
         # The Raft log's end at startup. The initial ceiling covers the entries up to here.
         self._last_index_at_start = order.last_index()
@@ -202,8 +202,8 @@ class SigningWatermark:
         base = self._chain.size
         if applied < self._last_index_at_start:
             base = max(base, self._at_start.ceiling)
-        promise = replace(self._at_start, ceiling=base + self._pending_growth).knowing(self.intent())
-        return promise.encode()
+        watermark = replace(self._at_start, ceiling=base + self._pending_growth).knowing(self.intent())
+        return watermark.encode()
 
     # --- before signing ----------------------------------------------------------------------------------------------
 
@@ -222,7 +222,7 @@ class SigningWatermark:
             self._signed_root_verified = True
         if checkpoint.size <= first.floor:
             return False
-        stored = self._order.promise
+        stored = self._order.watermark
         if stored is None or checkpoint.size > WatermarkRecord.decode(stored).ceiling:
             self._log.error("size_above_what_was_promised", size=checkpoint.size)
             return False

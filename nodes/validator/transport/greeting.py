@@ -60,13 +60,13 @@ class Greeting:
             signed=signed,
         )
 
-    def hear(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> None:
+    def hear(self, name: str, message: peer_pb2.Batch | peer_pb2.Welcome) -> None:
         """Process a peer's protocol versions.
 
         Raises PeerAuthenticationFailed if they are invalid, and IncompatibleVersions if none matches ours.
         """
         try:
-            theirs = announcement_of(said.protocol_lowest, said.protocol_highest, said.release)
+            theirs = announcement_of(message.protocol_lowest, message.protocol_highest, message.release)
         except ValueError as error:
             raise PeerAuthenticationFailed(f"{name}: {error}") from error
         self.on_announced(name, theirs)

@@ -74,17 +74,17 @@ def announcement_of(lowest: int, highest: int, release: str) -> VersionAnnouncem
     return VersionAnnouncement(VersionRange(lowest, highest), shown)
 
 
-def own_announcement(spoken: VersionRange = SUPPORTED_VERSIONS) -> VersionAnnouncement:
-    return VersionAnnouncement(spoken, current_release())
+def own_announcement(protocol_versions: VersionRange = SUPPORTED_VERSIONS) -> VersionAnnouncement:
+    return VersionAnnouncement(protocol_versions, current_release())
 
 
-def check_compatible(own: str, spoken: VersionRange, peer: str, theirs: VersionRange) -> None:
+def check_compatible(own: str, protocol_versions: VersionRange, peer: str, theirs: VersionRange) -> None:
     """Check that two validators have a protocol version in common. Raises IncompatibleVersions."""
-    if theirs.highest >= spoken.lowest and theirs.lowest <= spoken.highest:
+    if theirs.highest >= protocol_versions.lowest and theirs.lowest <= protocol_versions.highest:
         return
-    behind = peer if theirs.highest < spoken.lowest else own
+    behind = peer if theirs.highest < protocol_versions.lowest else own
     raise IncompatibleVersions(
-        f"{own} speaks protocol version {spoken}, {peer} speaks {theirs}: upgrade {behind} first, to a "
+        f"{own} speaks protocol version {protocol_versions}, {peer} speaks {theirs}: upgrade {behind} first, to a "
         "release that has a version in common with both"
     )
 
@@ -98,14 +98,14 @@ class ProtocolVersions:
         members: Callable[[], Iterable[str]],
         store: Store,
         *,
-        spoken: VersionRange = SUPPORTED_VERSIONS,
+        protocol_versions: VersionRange = SUPPORTED_VERSIONS,
         given_up: Callable[[str], bool] = lambda _: False,
     ) -> None:
         """Load the stored announcements. `given_up` returns whether a member that never connected is no longer
         awaited.
         """
         self._given_up = given_up
-        self.own = own_announcement(spoken)
+        self.own = own_announcement(protocol_versions)
         self._name = name
         self._members = members
         self._store = store
@@ -143,7 +143,7 @@ class ProtocolVersions:
         self._persist()
         self._log_effective_version()
 
-    def said(self, peer: str) -> VersionAnnouncement | None:
+    def announced_by(self, peer: str) -> VersionAnnouncement | None:
         """Return a member's latest announcement, or None if it has never sent one."""
         return self.own if peer == self._name else self._announced.get(peer)
 
@@ -163,10 +163,10 @@ class ProtocolVersions:
     def _counted(self) -> set[str]:
         """Return the members whose versions limit the effective version."""
         members = {self._name, *self._members()}
-        return {member for member in members if self.said(member) is not None or not self._given_up(member)}
+        return {member for member in members if self.announced_by(member) is not None or not self._given_up(member)}
 
     def _highest(self, member: str) -> int:
-        said = self.said(member)
+        said = self.announced_by(member)
         return self.own.versions.lowest if said is None else said.versions.highest
 
     def _drop_non_members(self) -> None:

@@ -113,7 +113,7 @@ async def test_a_declarants_certificate_has_only_its_own_documents(tmp_path):
             assert report.holds
             shown = certificate_facts(report)["documents" if who == KZ else "visible_documents"]
             assert [(each["id"], each["amount"]) for each in shown] == [(each, 15_000_000) for each in own]
-            assert report.story.lists_documents == (who == KZ)
+            assert report.history.lists_documents == (who == KZ)
 
 
 async def test_a_carrier_hears_of_its_own_endings_even_from_a_ruling_on_another_firms_trip(tmp_path):

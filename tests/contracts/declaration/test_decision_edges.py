@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_RECORD_ATTACHMENTS
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.history.v5 import sealed_fields_stay_sealed
 from comity._contracts.declaration.record import content_of, declaration_key
 from comity._contracts.declaration.rules.recognition import MAX_UNRECOGNISED_PERIODS
@@ -52,7 +52,7 @@ def test_a_customs_system_may_use_the_attachments_that_are_reserved(lot):
 
 
 def test_no_other_proof_of_exit_clears_goods_that_crossed_in_breach(lot):
-    store(lot, record_of(lot).amended(consignment=Consignment(breached=(1, 30 * T))))
+    store(lot, record_of(lot).amended(consignment=ExportBalance(breached=(1, 30 * T))))
     evidence = {"kind": "cmr", "number": "1", "sha256": bytes(32)}
     assert lot.post.clear(lot.ucr, evidence=evidence, rest="not coming") == "declaration_has_breach"
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.declaration import consignment
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.history import v1, v2
 from comity._contracts.declaration.record import number_key
 from comity._contracts.declaration.rules import amendments, number_corrections, numbers
@@ -27,7 +27,7 @@ def statement(record, who=KZ, **payload):
 
 
 @pytest.mark.parametrize(
-    "count", [Consignment(under_way=(("A", T),), gone_earlier=(1, T)), Consignment(gone=(("B", T),))]
+    "count", [ExportBalance(under_way=(("A", T),), gone_earlier=(1, T)), ExportBalance(gone=(("B", T),))]
 )
 def test_the_return_of_a_truck_that_never_left_reverts_no_other_exit(count):
     after = consignment.revert_exit(declaration(exits=1, consignment=count), "A", T)
@@ -39,7 +39,7 @@ def test_a_breach_does_not_begin_the_count_of_a_declaration_that_has_none():
 
 
 def test_goods_have_not_all_left_while_a_truck_is_under_way():
-    record = declaration(consignment=Consignment(under_way=(("A", 1),), gone=(("B", 30 * T),)))
+    record = declaration(consignment=ExportBalance(under_way=(("A", 1),), gone=(("B", 30 * T),)))
     assert not consignment.has_fully_exited(record, statement(record).parameters)
 
 
@@ -99,9 +99,9 @@ def test_goods_items_weigh_no_more_than_the_gross_mass():
     [
         (0, None, {}, Outcome.EXIT_NOT_CONFIRMED),
         (0, None, {"evidence": {"kind": "cmr", "number": "1"}}, None),
-        (1, Consignment(gone=(("A", 30 * T),)), {}, None),
-        (1, Consignment(gone=(("A", T),)), {}, Outcome.GOODS_STILL_TO_COME),
-        (1, Consignment(gone=(("A", T),)), {"rest": "not coming"}, None),
+        (1, ExportBalance(gone=(("A", 30 * T),)), {}, None),
+        (1, ExportBalance(gone=(("A", T),)), {}, Outcome.GOODS_STILL_TO_COME),
+        (1, ExportBalance(gone=(("A", T),)), {"rest": "not coming"}, None),
     ],
 )
 def test_version_2_clears_goods_that_have_all_left_or_whose_rest_stays(exits, count, payload, refusal):

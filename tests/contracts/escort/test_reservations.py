@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort import reservations
 from comity._contracts.escort.record import container_key
@@ -59,7 +59,7 @@ def after(*records, working=None):
 def tonnes(working, ucr=UCR):
     """Return a declaration's loads that are under way, and those that have left."""
     declaration = load_declaration(working, ucr)
-    count = declaration.consignment or Consignment()
+    count = declaration.consignment or ExportBalance()
     assert (declaration.movements_open, declaration.exits) == (len(count.under_way), len(count.gone))
     return [mass_g // T for _, mass_g in count.under_way], [mass_g // T for _, mass_g in count.gone]
 

@@ -51,17 +51,17 @@ def test_a_flooded_movement_has_a_certificate_that_accounts_for_every_statement(
     for raw in (from_archive, certificate(book)):
         report = check_certificate(POLICY, raw)
         assert report.holds, report.checks
-        assert (report.state, report.story.custody[-1].authority) == ("discharged", "cn-gacc")
+        assert (report.state, report.history.custody[-1].authority) == ("discharged", "cn-gacc")
         assert report.replayed_until is None
         omitted = Counter({(subject, kind): count for subject, kind, count in report.abridgement.omitted})
         assert omitted + Counter((each.sub, each.kind) for _, each in report.certificate.statements) == sent
         assert report.summary.startswith(f"ABRIDGED, {omitted.total()} statements omitted: ")
         assert "omits" in report.not_checked[0]
         if name == "large amendments":
-            assert report.story.not_told() == (c.UCR,)  # rather than an outdated version
+            assert report.history.missing_declarations() == (c.UCR,)  # rather than an outdated version
         else:
-            assert report.story.declarations[c.UCR].stands()
-            assert "seen at a warehouse" in [each.payload.get("note") for each in report.story.incidents]
+            assert report.history.declarations[c.UCR].stands()
+            assert "seen at a warehouse" in [each.payload.get("note") for each in report.history.incidents]
 
 
 def test_a_certificate_that_fits_is_not_abridged():
@@ -74,7 +74,7 @@ def test_a_story_that_cannot_be_shortened_stops_early_and_says_so():
     assert (proven.holds, unproven.holds) == (True, True)
     assert "with KZ/549ABC02 is discharged; custody has been with cn-gacc" in proven.summary
     assert f"as of entry {unproven.replayed_until}, not of the checkpoint" in unproven.summary
-    assert unproven.story.told[-1].statement.kind == "escort.unload"
+    assert unproven.history.events[-1].statement.kind == "escort.unload"
     assert certificate_facts(proven)["abridged"]["replayed_until"] == proven.replayed_until
     assert failing(altered(certificate(book), is_partial=False)) == ["record"]
     first_page = paper(certificate(book, record=False))[0]
@@ -87,7 +87,7 @@ def test_a_statement_that_the_story_cannot_follow_does_not_prevent_the_certifica
     monkeypatch.delitem(crossing_story._MOVEMENT, forgotten)
     report = check_certificate(POLICY, certificate(crossed()))
     assert report.holds, report.checks
-    assert (report.state, report.story.state, report.abridgement.count()) == ("discharged", "planned", 0)
+    assert (report.state, report.history.state, report.abridgement.count()) == ("discharged", "planned", 0)
 
 
 def test_omitted_incidents_cannot_be_concealed_or_miscounted_beside_the_record():

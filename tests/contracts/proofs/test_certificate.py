@@ -118,12 +118,12 @@ def test_a_certificate_is_valid_and_reports_state_custody_and_times(record: bool
         "story",
         *(["record"] if record else []),
     ]
-    assert report.story is not None
-    assert [(each.authority, each.liable) for each in report.story.custody] == [
+    assert report.history is not None
+    assert [(each.authority, each.liable) for each in report.history.custody] == [
         ("kz-kgd", "kz/carrier/steppe"),
         ("cn-gacc", "cn/carrier/silk"),
     ]
-    blocks = [told.block_time_ms for told in report.story.told]
+    blocks = [told.block_time_ms for told in report.history.events]
     assert all((time_ms - START_MS) % BLOCK_MS == 0 for time_ms in blocks)
     assert blocks == sorted(blocks)
     assert ("left out" in " ".join(report.not_checked)) is True

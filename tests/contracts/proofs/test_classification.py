@@ -55,10 +55,10 @@ def constants(module, first):
 
 
 def amended_particulars():
-    post, names, particulars = MemoryPost(5), set(), amendments._particulars
+    post, names, particulars = MemoryPost(5), set(), amendments._amendable_fields
     mrn = post.trip(post.declare(), "started")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(amendments, "_particulars", lambda draft: names.update(found := particulars(draft)) or found)
+        patch.setattr(amendments, "_amendable_fields", lambda draft: names.update(found := particulars(draft)) or found)
         post.do("amend", KZ, mrn, {"vehicle": "fleet/B", **WHY})
     assert names
     return names

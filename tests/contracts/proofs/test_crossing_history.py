@@ -295,7 +295,7 @@ def test_a_plan_on_a_declaration_that_was_not_yet_recognised_breaks_the_history(
 
 def test_a_history_without_its_declarations_names_the_missing_ones() -> None:
     story = told([each for each in happy() if each[1].kind.startswith("escort.")])
-    assert (story.state, story.not_told(), story.destination) == (m.DISCHARGED, (c.UCR,), "cn-gacc")
+    assert (story.state, story.missing_declarations(), story.destination) == (m.DISCHARGED, (c.UCR,), "cn-gacc")
 
 
 def test_an_expired_deadline_is_recorded_with_the_statement_that_presupposes_it() -> None:
@@ -310,7 +310,7 @@ def test_an_expired_deadline_is_recorded_with_the_statement_that_presupposes_it(
         {"decision": "continue", "limit_s": 600, "reason": "storm"},
     )
     story = telling.story()
-    assert (story.told[-1].lapsed, story.state) == (m.OVERDUE, m.STARTED)
+    assert (story.events[-1].lapsed, story.state) == (m.OVERDUE, m.STARTED)
 
 
 def test_a_new_content_is_in_force_and_must_be_recognised_again() -> None:

@@ -84,7 +84,7 @@ def test_a_disclosure_goes_only_to_the_certificate_that_has_its_statement(amende
 
 def test_nothing_is_disclosed_without_a_history_or_without_checks(amended):
     report, disclosures = amended
-    assert disclosed_fields(replace(report, story=None), disclosures.values()) == []
+    assert disclosed_fields(replace(report, history=None), disclosures.values()) == []
     assert not DisclosureReport().holds
 
 

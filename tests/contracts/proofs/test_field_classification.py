@@ -91,7 +91,7 @@ FIELDS = {
     "Document": "| kind number sha256 |",
     "ListedGoods": "hs | items mass_g dangerous | sha256 sealed",
     "Recognition": "state | version number legal_basis |",
-    "Consignment": "| under_way gone gone_earlier breached |",
+    "ExportBalance": "| under_way gone gone_earlier breached |",
     "Additions": "imports notes | attachments unrecognised has_every_import | revision_statement amendment_statement",
     "ImportDeclaration": "state figures movements receipt | follows_refusal number control figures_statement |",
     "OfficialDocument": """state unit quantity used content replaced_by recognition history notes

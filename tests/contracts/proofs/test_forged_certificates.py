@@ -34,7 +34,7 @@ def test_a_forged_certificate_is_refused(genuine, forgery):
 
 def test_a_record_that_one_authority_signed_is_not_read(genuine):
     report = genuine["recorded"].but(cosigners=("kz-kgd-1",)).check()
-    assert (report.record, report.story, report.state) == (None, None, "")
+    assert (report.record, report.history, report.state) == (None, None, "")
 
 
 def test_a_network_with_the_same_name_and_keys_is_not_the_trusted_one(genuine):

@@ -127,17 +127,17 @@ def test_a_movement_is_discharged_by_its_last_unloading(day):
 
 
 def test_each_declaration_has_its_own_decisions(day):
-    declarations = valid(day.unloaded).story.declarations.values()
+    declarations = valid(day.unloaded).history.declarations.values()
     assert len(declarations) == 2
     for each in declarations:
-        assert [told.state for told in each.told] == ["lodged", "registered", "accepted", "released", "recognised"]
-        assert each.content_of == each.told[0].statement
+        assert [told.state for told in each.events] == ["lodged", "registered", "accepted", "released", "recognised"]
+        assert each.content_of == each.events[0].statement
         assert each.legal_basis["agreement"] == c.BASIS["agreement"]
 
 
 def test_decisions_after_an_omitted_one_are_shown_without_a_state(genuine):
-    [declaration] = valid(genuine["recorded"].without("declaration.register")).story.declarations.values()
-    assert [told.state for told in declaration.told] == ["lodged", "", "", ""]
+    [declaration] = valid(genuine["recorded"].without("declaration.register")).history.declarations.values()
+    assert [told.state for told in declaration.events] == ["lodged", "", "", ""]
 
 
 def test_no_decision_is_shown_without_its_declarations_record(day):
@@ -154,7 +154,7 @@ def test_an_invalid_certificate_cites_nothing(day):
 
 
 def test_a_time_limit_that_passed_is_shown_with_the_next_step(day):
-    assert [(each.event, each.lapsed) for each in valid(day.broken).story.told if each.lapsed] == [
+    assert [(each.event, each.lapsed) for each in valid(day.broken).history.events if each.lapsed] == [
         ("resolve_overdue", "overdue")
     ]
 
@@ -178,7 +178,7 @@ def test_the_verifier_counts_missing_statements_for_itself(day):
 @pytest.mark.parametrize("is_withheld", [True, False])
 def test_the_record_stands_in_for_a_ruling_on_a_list(day, is_withheld):
     report = valid(day.listed if is_withheld else day.listed.with_foreign("escort.rule"))
-    assert report.story.custody[-1].since.is_withheld is is_withheld
+    assert report.history.custody[-1].since.is_withheld is is_withheld
     assert any("withheld" in line for line in report.not_checked) is is_withheld
 
 
@@ -226,4 +226,4 @@ def test_an_abridged_certificate_needs_only_the_last_handover():
     post.do("send_back", CN, mrn, WHY)
     post.do("take_back", GATE, mrn, post.weighed(mrn, 45))
     report = valid(parts_of(post.book, mrn).without("escort.accept").but(abridgement=ABRIDGED))
-    assert report.story.custody[-1].since.event == "take_back"
+    assert report.history.custody[-1].since.event == "take_back"

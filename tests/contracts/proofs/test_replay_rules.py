@@ -117,7 +117,7 @@ def test_goods_leave_the_truck_only_once():
     steps = [*until("started", **TWO), *TAKE_OFF]
     story = replayed([*steps, *TAKE_OFF])
     assert story.parted[OTHER].index == len(steps) - 1
-    assert story.not_told() == (OTHER,)
+    assert story.missing_declarations() == (OTHER,)
 
 
 def test_a_listed_statement_shows_its_readings_and_changes_no_state():

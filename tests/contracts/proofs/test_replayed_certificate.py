@@ -20,7 +20,7 @@ def test_a_partial_history_says_where_it_stops_and_the_record_tells_the_rest(gen
     parts = genuine["replayed"] if has_record else genuine["replayed"].without_record()
     listed = tuple(map(parts.index_of, ("escort.accept", "escort.arrive", "escort.seen", "declaration.name_carrier")))
     report = parts.but(abridgement=Abridgement((), listed, True)).check()
-    offer = report.story.told[-5]
+    offer = report.history.events[-5]
     where = f"entry {offer.index}"
     assert report.replayed_until == parts.index_of("escort.offer")
     assert where in report.omissions[1]
@@ -62,7 +62,7 @@ def test_a_post_that_the_corridor_does_not_describe_is_shown_by_its_code(genuine
 def test_the_check_of_the_blocks_names_the_times_of_the_first_and_the_last_statement(genuine):
     report = genuine["replayed"].check()
     [blocks] = [each for each in report.checks if each.name == "blocks"]
-    for event in (report.story.told[0], report.story.told[-1]):
+    for event in (report.history.events[0], report.history.events[-1]):
         assert time_text_ms(event.block_time_ms) in blocks.detail
 
 
@@ -75,7 +75,7 @@ def test_a_new_route_after_an_undone_start_is_replayed_as_the_contract_recorded_
     ledger.send(move("reroute", **posts, limit_s=3600, reason="snow"), steps[-1], REACHED[1])
     report = parts_of(ledger).check()
     assert report.holds, report.checks
-    assert report.story.state == report.record.state
+    assert report.history.state == report.record.state
 
 
 def test_the_proven_record_dates_the_custody(genuine):

@@ -110,7 +110,7 @@ def test_a_report_on_the_truck_does_not_hide_the_state_of_a_later_decision_on_it
     mrn = post.trip(post.declare(), "started")
     post.do("note", KZ, mrn, {"kind": "laboratory", "note": "sample 7"})
     post.do("declaration.suspend_recognition", CN, c.UCR, c.decision())
-    assert post.history(mrn).told[-1].state == "suspended"
+    assert post.history(mrn).events[-1].state == "suspended"
 
 
 def test_a_correction_gives_an_older_declaration_its_content():

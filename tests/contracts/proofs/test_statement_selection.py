@@ -107,7 +107,7 @@ def test_the_first_and_the_last_of_a_flood_are_kept():
 def test_a_declaration_gives_way_to_the_movement(steps):
     selection = selected(statements_of([*STARTED, *steps, *FLOOD]))
     assert not selection.abridgement.is_partial
-    assert history_of(selection).not_told() == (c.UCR,)
+    assert history_of(selection).missing_declarations() == (c.UCR,)
 
 
 @pytest.mark.parametrize("count", [9, 14])
@@ -181,7 +181,7 @@ def test_a_declaration_with_too_long_a_history_does_not_displace_a_larger_one():
     statements = statements_of([*lodged[: len(DECLARED)], *steps, *lodged[len(DECLARED) :]])
     statements[len(DECLARED)] = replace(statements[len(DECLARED)], raw=bytes(50_000))
     selection = selected(statements, StatementSelector(c.MRN, (c.UCR, OTHER), c.genesis(), 1000))
-    assert history_of(selection).not_told() == (OTHER,)
+    assert history_of(selection).missing_declarations() == (OTHER,)
 
 
 def test_the_condition_of_a_movement_that_lost_a_consignment_is_hashable():
@@ -197,7 +197,7 @@ def test_only_the_declaration_whose_shortened_history_would_be_wrong_is_left_out
     statements = statements_of([*lodged, *until("planned", declarations=[c.UCR, OTHER]), *renumbered, CORRECT, *FLOOD])
     statements[0] = replace(statements[0], raw=bytes(50_000))  # the other declaration is the larger one
     selection = selected(statements, StatementSelector(c.MRN, (c.UCR, OTHER), c.genesis(), 1000))
-    assert history_of(selection).not_told() == (c.UCR,)
+    assert history_of(selection).missing_declarations() == (c.UCR,)
 
 
 class Payload(dict):

@@ -153,7 +153,7 @@ def test_a_flood_of_statements_gives_an_abridged_certificate_with_the_same_histo
     monkeypatch.setattr(certificate_selection, "MAX_CERTIFICATE_STATEMENTS", 24)
     report = check_certificate(POLICY, certificate_of_archive(tmp_path / "archive", POLICY, mrn))
     assert report.abridgement.count() == 12 + 40 - 24
-    assert (report.story.missing_statements(), report.state) == ([], "handed_over")
+    assert (report.history.missing_statements(), report.state) == ([], "handed_over")
 
 
 def test_movements_of_both_versions_get_certificates_after_the_changeover(tmp_path):
@@ -165,7 +165,7 @@ def test_movements_of_both_versions_get_certificates_after_the_changeover(tmp_pa
     for mrn, has_states in ((finished, False), (under_way, True)):
         report = check_certificate(POLICY, certificate_of_archive(tmp_path / "archive", POLICY, mrn))
         assert (report.state, report.certificate.states is not None) == ("discharged", has_states)
-        assert [each.authority for each in report.story.custody] == ["kz-kgd", "cn-gacc"]
+        assert [each.authority for each in report.history.custody] == ["kz-kgd", "cn-gacc"]
 
 
 def test_only_the_second_form_of_pass_names_trusted_traders():
@@ -207,7 +207,7 @@ def test_every_crossing_of_the_border_day_can_be_told_in_every_language_and_expo
         assert (told.missing_statements(), told.custody[-1].authority) == ([], story.custody)
         for language in LANGUAGES:
             assert all(text for _, rows in timeline_sections(told, language) for _, text in rows)
-            assert all(event_title(each, language) + "".join(event_details(each, language)) for each in told.told)
+            assert all(event_title(each, language) + "".join(event_details(each, language)) for each in told.events)
         history = History("example.org/log", 1, 0, authorities_of(playing.genesis), own, record.timeline)
         document = json.loads(movement_document(story.subject, history))
         OUR_SCHEMA.validate(document)

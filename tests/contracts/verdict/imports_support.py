@@ -1,7 +1,7 @@
 """Exports and imports that are built without playing their statements."""
 
 from comity._contracts.declaration.additions import ImportDeclaration
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.record import content_of
 from comity._ledger.cbor import encode
 from tests.contracts.verdict.records_support import NOW, STATEMENT, UCR, crossing
@@ -17,7 +17,7 @@ def export(*imports, trucks=1, net_t=30, version=1, **additions):
     item = present({"hs": MACHINES, "description": "goods", "mass_g": net_t and net_t * trucks * T})
     content = content_of(post.content(30 * trucks, goods=[item]))
     gone = tuple((mrn, 30 * T) for mrn in FLEET[:trucks])
-    record = post.declaration(UCR).amended(content=content, consignment=Consignment(gone=gone), version=version)
+    record = post.declaration(UCR).amended(content=content, consignment=ExportBalance(gone=gone), version=version)
     return record.with_additions(imports=imports, **additions)
 
 

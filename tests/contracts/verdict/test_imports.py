@@ -6,7 +6,7 @@ import pytest
 
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEPT
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.export_trucks import shipped_g
 from comity._contracts.declaration.record import ListedGoods
 from comity._contracts.verdict.later_events import of_declaration
@@ -113,7 +113,7 @@ EXCESS = "version 1 declares 5 g less than has left or is under way"
     ],
 )
 def test_only_the_contracts_note_on_an_excess_ends_by_itself(noted, version, shipped_t, expected):
-    record = export(version=version, notes=(noted,)).amended(consignment=Consignment(gone=((TRUCK, shipped_t * T),)))
+    record = export(version=version, notes=(noted,)).amended(consignment=ExportBalance(gone=((TRUCK, shipped_t * T),)))
     assert remarks(record) == {expected}
 
 

@@ -124,7 +124,7 @@ def _yes(result: Any) -> bool:
     return result is not None and result.HasField("accepted")
 
 
-async def spoken(processes: ValidatorProcesses, name: str) -> tuple[int, dict[str, int]]:
+async def protocol_versions(processes: ValidatorProcesses, name: str) -> tuple[int, dict[str, int]]:
     """What the network speaks, and the highest version of each, as one of the present release sees it."""
     async with ValidatorClient(processes.network, name) as client:
         status = await client.status()
@@ -133,7 +133,7 @@ async def spoken(processes: ValidatorProcesses, name: str) -> tuple[int, dict[st
 
 async def speaks(processes: ValidatorProcesses, name: str, effective: int, highest: dict[str, int]) -> None:
     async def so() -> bool:
-        return await spoken(processes, name) == (effective, highest)
+        return await protocol_versions(processes, name) == (effective, highest)
 
     await until(so, what=f"{name} to see version {effective} of {highest}")
 
@@ -273,13 +273,15 @@ async def test_an_upgrade_and_a_rollback_work_over_a_slow_link(previous: Release
 
 
 @asynccontextmanager
-async def in_this_process(network: Network, spoken: dict[str, VersionRange]) -> AsyncIterator[dict[str, Validator]]:
+async def in_this_process(
+    network: Network, protocol_versions: dict[str, VersionRange]
+) -> AsyncIterator[dict[str, Validator]]:
     """Some validators of a network, each held to a range of versions, as a release that speaks only those would be."""
     made: dict[str, Validator] = {}
     try:
-        for name, versions in spoken.items():
+        for name, versions in protocol_versions.items():
             config = load_validator_config(network.directory / "validators" / name / "validator.toml")
-            made[name] = Validator(config, load_identity(config), spoken=versions)
+            made[name] = Validator(config, load_identity(config), protocol_versions=versions)
             await made[name].start()
         yield made
     finally:
@@ -293,7 +295,7 @@ async def test_one_validator_pinned_to_an_older_version_keeps_everybody_on_it(tm
     async with in_this_process(network, {"kz-kgd-1": new, "cn-gacc-1": old}) as made:
 
         async def announced() -> bool:
-            return made["kz-kgd-1"].versions.said("cn-gacc-1") is not None
+            return made["kz-kgd-1"].versions.announced_by("cn-gacc-1") is not None
 
         await until(announced)
         status = made["kz-kgd-1"].report.status()
@@ -316,8 +318,8 @@ async def test_one_validator_pinned_to_an_older_version_keeps_everybody_on_it(tm
 
 async def test_incompatible_releases_refuse_each_other_and_say_which_to_upgrade(tmp_path: Path) -> None:
     network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1)
-    spoken = {"kz-kgd-1": VersionRange(1, 2), "cn-gacc-1": VersionRange(3, 4)}
-    async with in_this_process(network, spoken) as made:
+    protocol_versions = {"kz-kgd-1": VersionRange(1, 2), "cn-gacc-1": VersionRange(3, 4)}
+    async with in_this_process(network, protocol_versions) as made:
 
         async def refused() -> bool:
             return all(validator.versions.refusals for validator in made.values())

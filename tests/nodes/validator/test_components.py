@@ -125,9 +125,9 @@ async def test_only_a_validator_that_is_fit_to_lead_asks_for_its_configured_side
     ids=["empty", "junk", "block"],
 )
 def test_an_appended_entry_raises_the_signing_ceiling_by_all_that_it_can_add(observed, data, growth):
-    observed.promises = Mock()
+    observed.signing_watermark = Mock()
     observed._appended([Entry(1, 1, EntryType.NORMAL, data)])
-    observed.promises.appended.assert_called_once_with(1, growth)
+    observed.signing_watermark.appended.assert_called_once_with(1, growth)
 
 
 def test_an_entry_without_a_block_is_passed_to_nobody(observed):

@@ -209,7 +209,7 @@ async def test_a_validator_whose_lost_ledger_was_repaired_starts_and_knows_what_
     assert done is not None
     assert done.from_order
     again = await made(tmp_path / "n")
-    assert (again.chain.size, again.promises.floor) == (1, 1)
+    assert (again.chain.size, again.signing_watermark.floor) == (1, 1)
     assert again.execution.sign_now() is None
     again._store.close()
     again.ordering.close()

@@ -31,7 +31,7 @@ TWO = VersionAnnouncement(VersionRange(1, 2), "0.1.0")
 
 def versions_of(store: MemoryStore | None = None, members: list[str] = MEMBERS) -> ProtocolVersions:
     return ProtocolVersions(
-        "kz-kgd-1", lambda: members, MemoryStore() if store is None else store, spoken=VersionRange(1, 2)
+        "kz-kgd-1", lambda: members, MemoryStore() if store is None else store, protocol_versions=VersionRange(1, 2)
     )
 
 
@@ -47,7 +47,7 @@ def test_a_release_name_is_sanitised_and_truncated() -> None:
 
 
 def test_the_validator_with_only_older_versions_must_upgrade_first() -> None:
-    versions = ProtocolVersions("kz-kgd-1", lambda: MEMBERS, MemoryStore(), spoken=VersionRange(3, 4))
+    versions = ProtocolVersions("kz-kgd-1", lambda: MEMBERS, MemoryStore(), protocol_versions=VersionRange(3, 4))
     with pytest.raises(IncompatibleVersions) as error:
         versions.hear("cn-gacc-1", TWO)
     assert str(error.value) == (
@@ -55,7 +55,7 @@ def test_the_validator_with_only_older_versions_must_upgrade_first() -> None:
         "to a release that has a version in common with both"
     )
     assert versions.refusals == {"cn-gacc-1": str(error.value)}
-    assert versions.said("cn-gacc-1") is None
+    assert versions.announced_by("cn-gacc-1") is None
     versions.hear("cn-gacc-1", VersionAnnouncement(VersionRange(2, 3)))
     assert versions.refusals == {}
 
@@ -124,7 +124,7 @@ def test_an_abandoned_observer_that_never_connected_does_not_lower_the_version()
     given_up: set[str] = set()
     members = ["kz-kgd-1", "cn-gacc-1", "cn-gacc-9"]
     versions = ProtocolVersions(
-        "kz-kgd-1", lambda: members, MemoryStore(), spoken=VersionRange(1, 2), given_up=given_up.__contains__
+        "kz-kgd-1", lambda: members, MemoryStore(), protocol_versions=VersionRange(1, 2), given_up=given_up.__contains__
     )
     versions.hear("cn-gacc-1", TWO)
     assert versions.effective == 1
@@ -142,7 +142,7 @@ def test_the_announcement_of_an_offline_member_is_kept() -> None:
         versions.hear(member, TWO)
     again = versions_of(store)
     assert again.effective == 2
-    assert again.said("cn-gacc-2") == TWO
+    assert again.announced_by("cn-gacc-2") == TWO
 
 
 @given(st.one_of(st.binary(max_size=64), st.recursive(
@@ -163,7 +163,7 @@ def test_announcements_are_accepted_when_the_disk_is_full() -> None:
 
     versions = versions_of(Full())
     versions.hear("cn-gacc-1", TWO)
-    assert versions.said("cn-gacc-1") == TWO
+    assert versions.announced_by("cn-gacc-1") == TWO
 
 
 def test_unknown_messages_are_counted_and_logged_once() -> None:
@@ -183,7 +183,7 @@ def test_non_members_do_not_evict_members_from_the_cache() -> None:
     for number in range(MAX_TRACKED_PEERS + 5):
         versions._announced[f"stranger-{number}"] = TWO
     versions.hear("last", TWO)
-    assert versions.said("cn-gacc-1") == TWO
+    assert versions.announced_by("cn-gacc-1") == TWO
     assert len(versions._announced) == 2
 
 
@@ -191,7 +191,7 @@ def test_a_stored_announcement_of_unsupported_versions_is_read_until_the_peer_an
     store = MemoryStore()
     store.write({VERSIONS_KEY: cbor.encode({"peer": [1, 4, "0.1.0"]})})
     versions = ProtocolVersions("own", lambda: ["peer"], store)
-    assert versions.said("peer") == VersionAnnouncement(VersionRange(1, 4), "0.1.0")
+    assert versions.announced_by("peer") == VersionAnnouncement(VersionRange(1, 4), "0.1.0")
     versions.hear("peer", versions.own)
     assert versions.effective == SUPPORTED_VERSIONS.highest
 
@@ -217,7 +217,7 @@ def test_a_release_is_shown_in_printable_ascii():
 
 def test_each_change_of_a_peers_versions_is_logged_once():
     with capture_logs() as events:
-        known = ProtocolVersions("own", lambda: ["peer"], MemoryStore(), spoken=VersionRange(1, 2))
+        known = ProtocolVersions("own", lambda: ["peer"], MemoryStore(), protocol_versions=VersionRange(1, 2))
         for highest in (1, 1, 2):
             known.hear("peer", protocol_versions.announcement_of(1, highest, ""))
         with pytest.raises(IncompatibleVersions):
@@ -231,9 +231,9 @@ def test_former_members_are_forgotten_only_to_make_room_for_a_new_name(monkeypat
     known = ProtocolVersions("own", lambda: ["peer"], MemoryStore())
     for highest, name in enumerate(("former", "peer", "peer"), SUPPORTED_VERSIONS.highest):
         known.hear(name, protocol_versions.announcement_of(1, highest, ""))
-    assert known.said("former") is not None
+    assert known.announced_by("former") is not None
     known.hear("new", known.own)
-    assert known.said("former") is None
+    assert known.announced_by("former") is None
 
 
 def test_a_peer_cannot_fill_the_log_with_unknown_kinds(monkeypatch):

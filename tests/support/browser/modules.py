@@ -44,5 +44,7 @@ def _assert_same_boxes(case, assessment, shown):
     checked = check_certificate(case.policy, case.file)
     if checked.certificate.states is None:
         return  # before `escort` 4, only the printed page reads the declarations' statements
-    form = Form(checked.certificate, checked.story, assessment, corridor_of(checked.certificate.genesis.parameters), {})
+    form = Form(
+        checked.certificate, checked.history, assessment, corridor_of(checked.certificate.genesis.parameters), {}
+    )
     assert shown == json.loads(json.dumps([[form.outcome(each), form.boxes(each)] for each in LANGUAGES])), case.name

@@ -15,7 +15,7 @@ def make_ordering(config, store, *, clock, **given):
     defaults = {
         **dict.fromkeys(("on_appended", "on_leadership", "on_behind", "on_refused", "on_membership"), _ignore),
         "disk": ThreadPoolExecutor(1, thread_name_prefix="raft-disk"),
-        "promise": lambda: None,
+        "watermark": lambda: None,
         "roster": None,
         "peer_clocks": PeerClocks(clock),
         "links": dict,

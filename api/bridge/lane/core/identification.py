@@ -23,7 +23,7 @@ from comity._api.bridge.lane.core.readings import INTACT
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.visit import Visit
 from comity._api.protocol.plates import plates_are_alike
-from comity._contracts.escort.lane_steps import LANE_STEPS, VOUCHED_MS, is_done
+from comity._contracts.escort.lane_steps import LANE_STEPS, OFFICER_CONFIRMATION_MS, is_done
 from comity._contracts.proofs.crossing_pass import parse_pass
 from comity._contracts.view_types.movement import MovementView
 
@@ -77,7 +77,8 @@ def is_expected(rules: LaneRules, view: MovementView) -> bool:
 def is_sent_here(terminal: str, view: MovementView, now_ms: int) -> bool:
     """Return whether an officer has just said that this movement's truck stands in the lane."""
     return any(
-        each["lane"] == terminal and now_ms - each["recorded_ms"] < VOUCHED_MS for each in view["assistance"][-1:]
+        each["lane"] == terminal and now_ms - each["recorded_ms"] < OFFICER_CONFIRMATION_MS
+        for each in view["assistance"][-1:]
     )
 
 
@@ -95,7 +96,7 @@ def stood_in_for(
     """Return the systems in whose place an officer has just said yes at this lane, each after its `after_ms`."""
     here = (each for each in view["stand_ins"] if each["lane"] == terminal)
     later = (each for each in here if each["recorded_ms"] > (after_ms or {}).get(each["system"], 0))
-    return tuple(each["system"] for each in later if now_ms - each["recorded_ms"] < VOUCHED_MS)
+    return tuple(each["system"] for each in later if now_ms - each["recorded_ms"] < OFFICER_CONFIRMATION_MS)
 
 
 def was_sealed(view: MovementView, time_ms: int) -> bool:

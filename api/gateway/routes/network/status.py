@@ -81,13 +81,13 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "protocol_effective": best.protocol_effective if best else 0,
         "protocols": [
             {
-                "validator": spoken.validator,
-                "lowest": spoken.lowest,
-                "highest": spoken.highest,
-                "release": spoken.release,
-                "refusal": spoken.refusal,
+                "validator": protocol.validator,
+                "lowest": protocol.lowest,
+                "highest": protocol.highest,
+                "release": protocol.release,
+                "refusal": protocol.refusal,
             }
-            for spoken in (best.protocols if best is not None else ())
+            for protocol in (best.protocols if best is not None else ())
         ],
         "endings": _expiries(gateway),
         "evidence": _evidence(gateway),

@@ -82,7 +82,7 @@ def applies_seals(ctx: Context) -> bool:
     return any("class" in each for name in ("seals", "new_seals") for each in ctx.payload.get(name, ()))
 
 
-def _with_particulars(record: Movement, known: dict[str, Any]) -> dict[str, Any]:
+def _with_extension(record: Movement, known: dict[str, Any]) -> dict[str, Any]:
     return {"stored_extension": amend_extension(record, **known)} if known else {}
 
 
@@ -172,7 +172,7 @@ def resume(ctx: Context) -> Movement:
         truck=truck,
         vehicle_changed=False,
         **changes,
-        **_with_particulars(record, known),
+        **_with_extension(record, known),
     )
 
 
@@ -237,7 +237,7 @@ def resolve(ctx: Context) -> Movement:
         becomes = REPLACED if applies_seals(ctx) else REMOVED
         seals = tuple(s.now(becomes) if s.id in opened else s for s in record.seals)
         changes["seals"] = (*seals, *apply_seals(ctx))
-    changes.update(_with_particulars(record, _unsealed_change(ctx)))
+    changes.update(_with_extension(record, _unsealed_change(ctx)))
     if other_decision(ctx) != decision:
         if record.deadline_s is None:
             due_s = ceil_s(ctx.time_ms) + ctx.parameters.dispute_s
@@ -258,7 +258,7 @@ def arrive(ctx: Context) -> Movement:
     known = gate_change(ctx)
     if record.state == OVERDUE:
         known["late_s"] = record.extension.late_s + (ctx.time_ms - record.since_ms) // 1000
-    changes.update(_with_particulars(record, known))
+    changes.update(_with_extension(record, known))
     if record.extension.empty:
         return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
     return apply_decision(ctx, ARRIVED, **changes)
@@ -291,11 +291,11 @@ def unload(ctx: Context) -> Movement:
         changes["plan"] = _without_declarations(record, payload["declarations"], UNLOADED, ctx.time_ms, known)
         changes.update(acceptance=None, loaded_mass_g=None, journey_ended_ms=None)
         changes["seals"] = (*map(_seal_after_resume, seals), *apply_seals(ctx))
-        changes.update(_with_particulars(record, known))
+        changes.update(_with_extension(record, known))
         return apply_decision(ctx, HANDED_OVER, record.plan.limit_to_destination_s, **changes)
     changes["seals"] = seals
     if payload["as_declared"]:
-        changes.update(_with_particulars(record, known))
+        changes.update(_with_extension(record, known))
         return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
     changes["stored_extension"] = amend_extension(record, counted_ms=ctx.time_ms, **known)
     return apply_decision(ctx, UNLOADED, reason=payload.get("note", ""), **changes)

@@ -384,7 +384,7 @@ def test_a_crossing_of_version_3_is_certified_with_its_import_and_without_a_net_
     )
     report = check_certificate(POLICY, book.certificate())
     assert report.holds
-    declaration = report.story.declarations[c.UCR]
+    declaration = report.history.declarations[c.UCR]
     assert (declaration.number, declaration.partner_number) == (c.make_kz_number(1), c.make_cn_number(1))
     page = words(certificate_pdf(POLICY, book.certificate()))
     assert "Import released" in page

@@ -48,7 +48,7 @@ def certificate(name):
 def filled(name):
     report = check_certificate(POLICY, certificate(name))
     assessment = assess_certificate(report)
-    boxes = Form(report.certificate, report.story, assessment, pilot_corridor(), {}).boxes("en")
+    boxes = Form(report.certificate, report.history, assessment, pilot_corridor(), {}).boxes("en")
     rows = {shown.key: [" | ".join(filter(None, row)).replace("\xa0", " ") for row in shown.rows] for shown in boxes}
     return rows, assessment
 

@@ -467,9 +467,9 @@ def test_a_watched_validator_vouches_only_for_the_sizes_that_it_has_signed():
     finality = final_at(5, 9)
     for size in (5, 9):
         finality.watch("cn-gacc-2", size)
-        assert finality.vouched("cn-gacc-2", size) is None
+        assert finality.attested("cn-gacc-2", size) is None
         hear(finality, "cn-gacc-2", size)
-        assert cosigners_of(finality.vouched("cn-gacc-2", size)) == ["cn-gacc-2"]
+        assert cosigners_of(finality.attested("cn-gacc-2", size)) == ["cn-gacc-2"]
 
 
 def test_absent_validators_are_named_only_where_the_policy_needs_them():

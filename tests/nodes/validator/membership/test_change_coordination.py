@@ -104,7 +104,7 @@ async def test_a_recovery_waits_only_for_the_voters_that_remain(changes, node, r
 async def test_a_validator_that_lacks_entries_itself_may_leave(changes, node):
     node.reachable = lambda: {"kz-kgd-1"}
     for name in ("kz-kgd-1", "kz-kgd-2"):
-        changes.heard(name, 1, lacks_entries=True)
+        changes.received(name, 1, lacks_entries=True)
     result = await changes.submit(LOG.change(Step(StepAction.REMOVE, "kz-kgd-1")).authorisation)
     assert result.state is ChangeState.PROPOSED
 

@@ -162,7 +162,7 @@ async def test_the_last_running_validator_of_an_authority_with_all_entries_is_no
         dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None
     )
     assert (await changes.submit(note)).state is ChangeState.PROPOSED
-    changes.heard("kz-kgd-2", 1000, lacks_entries=True)
+    changes.received("kz-kgd-2", 1000, lacks_entries=True)
     refused = await changes.submit(note)
     assert (refused.code, "wait until kz-kgd-2 has fetched and" in refused.detail) == ("not_caught_up", True)
     running.remove("kz-kgd-1")

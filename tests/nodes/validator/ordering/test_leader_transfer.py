@@ -72,10 +72,10 @@ def test_the_preferred_side_is_offered_the_lead_only_if_it_agrees_and_not_too_of
     roster: Any = SimpleNamespace(voters=lambda: voters)
     handing_over = LeadershipTransfer(ordering, SimpleNamespace(), roster, clock, "cn-gacc")
     for peer, side in (("kz-kgd-2", "cn-gacc"), ("cn-gacc-2", "kz-kgd"), ("cn-gacc-1", "")):
-        handing_over.heard(peer, side)
+        handing_over.received(peer, side)
     handing_over.transfer_to_preferred_side("kz-kgd")
     assert asked == []
-    handing_over.heard("cn-gacc-1", "cn-gacc")
+    handing_over.received("cn-gacc-1", "cn-gacc")
     handing_over.transfer_to_preferred_side("cn-gacc")
     assert asked == []
     for _ in range(2):
@@ -118,6 +118,6 @@ def test_a_leader_tries_the_willing_voters_of_the_preferred_side_in_turn(is_lead
     for now_s in (0, 100):
         clock.monotonic_s.return_value = now_s
         for name in OTHERS:
-            handing_over.heard(name, "cn-gacc")
+            handing_over.received(name, "cn-gacc")
         handing_over.transfer_to_preferred_side("kz-kgd")
     assert asked == targets

@@ -12,7 +12,7 @@ def test_a_peers_clock_estimate_advances_independently_of_our_wall_clock() -> No
     clock = HandClock(NOW_MS)
     clock.monotonic_s = lambda: 1000.0  # type: ignore[method-assign]
     clocks = PeerClocks(clock)
-    clocks.heard("cn-gacc-1", NOW_MS)
+    clocks.received("cn-gacc-1", NOW_MS)
     clock.monotonic_s = lambda: 1060.0  # type: ignore[method-assign]
     assert clocks.ahead_ms(NOW_MS + 60_000, "cn-gacc-1") == 0
     assert clocks.ahead_ms(NOW_MS + 3_660_000, "cn-gacc-1") == 3_600_000
@@ -21,7 +21,7 @@ def test_a_peers_clock_estimate_advances_independently_of_our_wall_clock() -> No
 
 def test_a_peer_that_reports_no_time_is_assumed_to_agree() -> None:
     clocks = PeerClocks(HandClock(NOW_MS))
-    clocks.heard("cn-gacc-1", 0)
+    clocks.received("cn-gacc-1", 0)
     assert clocks.ahead_ms(NOW_MS, "cn-gacc-1") == clocks.ahead_ms(NOW_MS, "cn-gacc-2") == 0
 
 

@@ -36,7 +36,7 @@ ENTRIES = [Entry(1, index, EntryType.NORMAL, b"data") for index in range(1, 5)]
 
 @pytest.fixture
 def parts():
-    parts = Mock(promise=lambda: b"ceiling", clock=Mock(monotonic_s=float, now_ms=int))
+    parts = Mock(watermark=lambda: b"ceiling", clock=Mock(monotonic_s=float, now_ms=int))
     parts.roster.record.return_value = False
     return parts
 
@@ -53,7 +53,7 @@ def driver(parts, store, monkeypatch):
     parts.core.status.return_value = Mock(membership=VOTERS, term=1)
     monkeypatch.setattr(raft_ordering, "RawNode", lambda *_: parts.core)
     monkeypatch.setattr(raft_ordering, "EntrySource", lambda *_: parts.source)
-    names = ["send", "metrics", "clock", "disk", "promise", "roster"]
+    names = ["send", "metrics", "clock", "disk", "watermark", "roster"]
     names += ["on_appended", "on_leadership", "on_behind", "on_refused", "on_membership"]
     with ThreadPoolExecutor(1) as thread:
         parts.disk.submit.side_effect = thread.submit
@@ -79,7 +79,7 @@ async def indexes_after(driver, index):
 async def test_new_entries_are_stored_with_the_signing_ceiling_and_announced(driver, parts, store):
     entries = [Entry(1, 5), Entry(1, 6, EntryType.CONFIGURATION)]
     await handle(driver, entries=entries, must_sync=True)
-    assert store.promise == b"ceiling"
+    assert store.watermark == b"ceiling"
     parts.roster.appended.assert_called_once_with(entries)
     parts.on_appended.assert_called_once_with(entries[:1])
 

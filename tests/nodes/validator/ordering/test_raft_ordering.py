@@ -200,7 +200,7 @@ async def test_a_leader_whose_clock_is_ahead_leaves_nothing_that_blocks_the_othe
         name = next(name for name, node in made.nodes.items() if node is leader)
         others = [other for other in names if other != name]
         for other in others:
-            leader._peer_clocks.heard(other, CLOCK.time_ms)
+            leader._peer_clocks.received(other, CLOCK.time_ms)
         made.cut.add(others[0])
         before = leader.last_index
         with pytest.raises(NotLeading, match=f"s ahead of those of {', '.join(others)}"):
@@ -217,7 +217,7 @@ async def test_one_slow_clock_blocks_nobody() -> None:
         leader = await made.leader()
         name = next(name for name, node in made.nodes.items() if node is leader)
         slow = next(other for other in made.nodes if other != name)
-        leader._peer_clocks.heard(slow, CLOCK.time_ms - 3_600_000)
+        leader._peer_clocks.received(slow, CLOCK.time_ms - 3_600_000)
         assert leader.refusers(CLOCK.time_ms) == [slow]
         block = encode_block(name, CLOCK.time_ms, [b"s"])
         leader.submit(block)

@@ -117,12 +117,12 @@ def test_a_failure_to_discard_conflicting_entries_is_not_hidden(log):
 
 
 def test_the_signing_watermark_counts_only_once_it_is_synced_with_entries(log):
-    log.write(None, [Entry(2, 5)], sync=True, promise=b"synced")
+    log.write(None, [Entry(2, 5)], sync=True, watermark=b"synced")
     log.write(None, [Entry(2, 6)], sync=True)
-    log.write(None, [], sync=True, promise=b"alone")
-    assert reopened(log.store).promise == b"synced"
-    log.write(None, [Entry(2, 7)], sync=False, promise=b"unsynced")
-    assert log.promise == b"synced"
+    log.write(None, [], sync=True, watermark=b"alone")
+    assert reopened(log.store).watermark == b"synced"
+    log.write(None, [Entry(2, 7)], sync=False, watermark=b"unsynced")
+    assert log.watermark == b"synced"
 
 
 def test_a_compacted_change_is_forgotten_even_if_the_rest_cannot_be_read(log):

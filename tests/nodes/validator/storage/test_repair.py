@@ -85,9 +85,9 @@ def test_an_intact_folder_passes_and_is_unchanged(data: Path) -> None:
     assert report.ledger.read_bytes > 20_000
     assert report.order.read_bytes > 20_000
     assert (report.term, report.vote, report.first_index, report.last_index) == (1, "kz-kgd-1", 1, 5)
-    assert report.promise is not None
+    assert report.watermark is not None
     assert report.intent is not None
-    assert report.promise.ceiling == report.intent.size == 1 + 3 * 61 + 2 * 21
+    assert report.watermark.ceiling == report.intent.size == 1 + 3 * 61 + 2 * 21
     assert repair(data) == (report, None)
     assert listing(data) == before
 
@@ -427,7 +427,7 @@ def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: 
         "derived_from": "order",
     }
     stored = Stored(data, world)
-    assert WatermarkRecord.decode(stored.order.promise or b"").floor == 226
+    assert WatermarkRecord.decode(stored.order.watermark or b"").floor == 226
     stored.close()
 
 

@@ -29,7 +29,7 @@ def prepare(folder, watermark):
     """Write a Raft log with this watermark, and a ledger that knows of a signature of size 5."""
     intent = WORLD.cosigner("kz-kgd-1").intend(Checkpoint(WORLD.genesis.origin, 5, bytes(32)), 1)
     write(folder / "ledger", {INTENT_KEY: intent.encode()})
-    write(folder / "order", {b"n": b"name", RaftStore.PROMISE_KEY: watermark and watermark.encode()})
+    write(folder / "order", {b"n": b"name", RaftStore.WATERMARK_KEY: watermark and watermark.encode()})
 
 
 @pytest.mark.parametrize("watermark", [None, WatermarkRecord(9, size=9, floor=9)])
@@ -51,7 +51,7 @@ def test_a_damaged_ledger_raises_the_floor_but_does_not_say_which_root_was_signe
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(repairing, "_check", lambda *_: report)
         repairing.repair(tmp_path)
-    assert repairing.check(tmp_path).promise == WatermarkRecord(3, size=2, floor=5)
+    assert repairing.check(tmp_path).watermark == WatermarkRecord(3, size=2, floor=5)
 
 
 def test_a_missing_or_empty_raft_log_cannot_be_repaired(tmp_path):

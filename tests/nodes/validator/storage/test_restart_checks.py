@@ -68,7 +68,7 @@ def test_a_restart_finds_what_was_signed(machine):
 @pytest.mark.parametrize("with_folder", [True, False])
 @pytest.mark.parametrize(("name", "advice"), [("ledger", "storage repair"), ("order", "storage check")])
 def test_a_lost_store_is_not_replaced_by_an_empty_one(machine, name, advice, with_folder):
-    machine.first.order.put_promise(WatermarkRecord(5).encode())
+    machine.first.order.put_watermark(WatermarkRecord(5).encode())
     machine.lose(name, with_folder=with_folder)
     machine.assert_refused(f"has no {name}.*{advice}")
 
@@ -80,7 +80,7 @@ def test_an_empty_folder_suggests_a_missing_disk(machine):
 
 
 def test_a_ledger_that_a_repair_has_set_aside_begins_anew(machine):
-    machine.first.order.put_promise(WatermarkRecord(5, floor=5).encode())
+    machine.first.order.put_watermark(WatermarkRecord(5, floor=5).encode())
     machine.lose("ledger")
     assert machine.start().chain.size == 1
 

@@ -74,9 +74,9 @@ def test_a_signature_made_since_startup_is_never_reported_as_forgotten() -> None
 def test_a_peer_is_shown_the_newest_cosignature_that_it_reported() -> None:
     ours = recollection(11)
     for size, signer in ((12, PEER), (9, PEER), (40, NAME)):
-        ours.heard(PEER, wire.to_cosignatures(size, ROOT, lines(size, signer)).cosignatures)
-    assert ours.told(NAME) is None
-    told = ours.told(PEER)
+        ours.received(PEER, wire.to_cosignatures(size, ROOT, lines(size, signer)).cosignatures)
+    assert ours.reminder_for(NAME) is None
+    told = ours.reminder_for(PEER)
     assert told is not None
     assert told.size == 12
     assert recollection(11, PEER).forgotten(told.size, told.root, wire.from_cosignatures(told)) is not None
@@ -140,8 +140,8 @@ def test_a_validator_without_a_key_has_no_signature_of_its_own():
 )
 def test_a_peers_newer_cosignature_is_kept_unless_it_is_oversized(root_bytes, line_bytes, kept):
     ours = recollection(11)
-    ours.heard(PEER, wire.to_cosignatures(12, ROOT, lines(12, PEER)).cosignatures)
+    ours.received(PEER, wire.to_cosignatures(12, ROOT, lines(12, PEER)).cosignatures)
     newer = wire.to_cosignatures(13, bytes(root_bytes), lines(13, PEER)).cosignatures
     newer.lines[1].signature = bytes(line_bytes)
-    ours.heard(PEER, newer)
-    assert ours.told(PEER).size == kept
+    ours.received(PEER, newer)
+    assert ours.reminder_for(PEER).size == kept

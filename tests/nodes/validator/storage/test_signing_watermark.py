@@ -44,17 +44,19 @@ class Part:
         self.order = RaftStore(self.order_disk, node="kz-kgd-1", network=bytes(32), membership=MEMBERSHIP)
         self.node: MemoryValidator = world.node(store=self.ledger_disk)
         stored = self.ledger_disk.get(INTENT_KEY)
-        self.promises = SigningWatermark(self.order, self.node.chain, SigningIntent.decode(stored) if stored else None)
-        self.promises.applied = lambda: self.node.execution.applied
-        self.promises.intent = lambda: self.node.execution.intent
-        self.node.execution._permits = self.promises.permits
+        self.signing_watermark = SigningWatermark(
+            self.order, self.node.chain, SigningIntent.decode(stored) if stored else None
+        )
+        self.signing_watermark.applied = lambda: self.node.execution.applied
+        self.signing_watermark.intent = lambda: self.node.execution.intent
+        self.node.execution._permits = self.signing_watermark.permits
         self.signed: list[Checkpoint] = []
 
     def append(self, first: int, payloads: Sequence[bytes], term: int = 1) -> None:
         entries = [Entry(term, first + number, EntryType.NORMAL, data) for number, data in enumerate(payloads)]
         for entry in entries:
-            self.promises.appended(entry.index, max_ledger_growth(entry))
-        self.order.write(HardState(term), entries, sync=True, promise=self.promises.ahead())
+            self.signing_watermark.appended(entry.index, max_ledger_growth(entry))
+        self.order.write(HardState(term), entries, sync=True, watermark=self.signing_watermark.ahead())
 
     def execute(self, upto: int | None = None) -> None:
         for index in range(self.node.execution.applied + 1, (upto or self.order.last_index()) + 1):
@@ -63,8 +65,8 @@ class Part:
                 self.signed.append(executed.signed.checkpoint)
 
     @property
-    def promise(self) -> WatermarkRecord:
-        return WatermarkRecord.decode(self.order.promise or b"")
+    def watermark(self) -> WatermarkRecord:
+        return WatermarkRecord.decode(self.order.watermark or b"")
 
     def again(self, ledger: MemoryStore | None = None) -> Part:
         return Part(self.world, self.order_disk.reopen(), self.ledger_disk.reopen() if ledger is None else ledger)
@@ -75,9 +77,9 @@ def block(world: MemoryValidators, statements: int) -> bytes:
 
 
 def test_a_watermark_record_round_trips() -> None:
-    promise = WatermarkRecord(7, 5, bytes(32), 1_800_000_000, 3)
-    assert WatermarkRecord.decode(promise.encode()) == promise
-    for damaged in (b"", b"\xa0", promise.encode()[:-1]):
+    watermark = WatermarkRecord(7, 5, bytes(32), 1_800_000_000, 3)
+    assert WatermarkRecord.decode(watermark.encode()) == watermark
+    for damaged in (b"", b"\xa0", watermark.encode()[:-1]):
         with pytest.raises(UnknownDurableState):
             WatermarkRecord.decode(damaged)
 
@@ -87,19 +89,19 @@ def test_nothing_is_signed_above_the_ceiling_on_the_disk_and_the_ceiling_costs_n
     syncs = part.order_disk.syncs  # type: ignore[attr-defined]
     for index in range(1, 8):
         part.append(index, [block(part.world, index % 3)])
-        assert part.promise.ceiling >= part.node.chain.size
+        assert part.watermark.ceiling >= part.node.chain.size
         part.execute()
-        assert part.promise.ceiling >= part.node.chain.size
+        assert part.watermark.ceiling >= part.node.chain.size
     assert part.order_disk.syncs == syncs + 7  # type: ignore[attr-defined]
     assert len(part.signed) == sum(index % 3 > 0 for index in range(1, 8))
-    assert part.promise.size == part.signed[-2].size
+    assert part.watermark.size == part.signed[-2].size
 
 
 def test_a_size_above_the_ceiling_is_not_signed() -> None:
     part = Part(MemoryValidators())
     part.append(1, [block(part.world, 2)])
-    low = part.promise
-    part.order.put_promise(WatermarkRecord(low.ceiling - 1).encode())
+    low = part.watermark
+    part.order.put_watermark(WatermarkRecord(low.ceiling - 1).encode())
     part.execute()
     assert part.signed == []
     assert part.node.execution.sign_now() is None
@@ -127,7 +129,7 @@ def test_the_ceiling_covers_every_signature_under_appends_truncation_execution_a
             signed = part.signed
             part = part.again()
             part.signed = signed
-        assert part.promise.ceiling >= part.node.chain.size
+        assert part.watermark.ceiling >= part.node.chain.size
     part.execute()
     # Every size that was come to was signed: no ceiling was ever in the way.
     assert part.node.chain.size == (part.signed[-1].size if part.signed else 1)
@@ -139,14 +141,14 @@ def test_while_nothing_is_executed_the_ceiling_is_kept_in_little_memory(monkeypa
     part = Part(MemoryValidators())
     for index in range(1, 21):
         part.append(index, [block(part.world, index % 3)])
-    assert len(part.promises._pending) <= 4
+    assert len(part.signing_watermark._pending) <= 4
     # Another leader replaces the tail, from the middle of what is kept as one.
     part.append(9, [block(part.world, 2)], term=2)
-    assert len(part.promises._pending) <= 4
+    assert len(part.signing_watermark._pending) <= 4
     part.execute()
     assert part.signed[-1].size == part.node.chain.size
     part.append(10, [block(part.world, 1)], term=2)
-    assert part.promise.ceiling == part.node.chain.size + 2
+    assert part.watermark.ceiling == part.node.chain.size + 2
 
 
 def test_a_validator_of_the_earlier_release_gets_a_watermark_before_it_takes_part() -> None:
@@ -155,7 +157,7 @@ def test_a_validator_of_the_earlier_release_gets_a_watermark_before_it_takes_par
     part.execute(1)
     part.order_disk.write({b"p": None})
     again = part.again()
-    assert again.promise == WatermarkRecord(8, 4, part.node.chain.root, again.promise.time_s)
+    assert again.watermark == WatermarkRecord(8, 4, part.node.chain.root, again.watermark.time_s)
 
 
 def test_a_stale_ledger_is_detected() -> None:
@@ -188,10 +190,10 @@ def test_a_ledger_of_another_history_is_noticed() -> None:
 
 def without_ledger(part: Part) -> Part:
     """As `comity storage repair` leaves it."""
-    promise = part.promise
+    watermark = part.watermark
     order = part.order_disk.reopen()
-    RaftStore(order, node="kz-kgd-1", network=bytes(32), membership=MEMBERSHIP).put_promise(
-        WatermarkRecord(promise.ceiling, promise.size, promise.root, promise.time_s, promise.ceiling).encode()
+    RaftStore(order, node="kz-kgd-1", network=bytes(32), membership=MEMBERSHIP).put_watermark(
+        WatermarkRecord(watermark.ceiling, watermark.size, watermark.root, watermark.time_s, watermark.ceiling).encode()
     )
     return Part(part.world, order, CountingStore())
 
@@ -215,7 +217,7 @@ def test_a_rebuilt_ledger_signs_only_above_the_floor() -> None:
     third.append(6, [block(third.world, 1)])
     third.execute()
     assert len(third.signed) == 1
-    assert third.promise.floor == 0
+    assert third.watermark.floor == 0
 
 
 def test_a_restart_during_the_rebuild_never_lowers_the_floor() -> None:
@@ -226,9 +228,9 @@ def test_a_restart_during_the_rebuild_never_lowers_the_floor() -> None:
     again = without_ledger(part)
     again.execute(2)
     again.append(5, [block(part.world, 1)])
-    ceiling = again.promise.ceiling
+    ceiling = again.watermark.ceiling
     third = again.again()
-    assert third.promises.floor == third.promise.floor == ceiling > part.promise.ceiling
+    assert third.signing_watermark.floor == third.watermark.floor == ceiling > part.watermark.ceiling
     third.execute()
     assert third.signed == []
     third.append(6, [block(part.world, 1)])
@@ -246,9 +248,9 @@ def test_a_ledger_lost_a_second_time_signs_nothing_that_the_one_in_between_signe
     second.execute()
     signed = second.signed[-1].size
     # Nothing was appended since, so the order still has the first floor.
-    assert second.promise.floor < signed <= second.promise.ceiling
+    assert second.watermark.floor < signed <= second.watermark.ceiling
     third = second.again(CountingStore())
-    assert third.promise.floor >= signed
+    assert third.watermark.floor >= signed
     third.execute()
     assert third.node.chain.size == signed
     assert third.signed == []

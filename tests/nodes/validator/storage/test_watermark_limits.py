@@ -18,10 +18,10 @@ REPAIRED = WatermarkRecord(ceiling=20, size=10, root=ROOT, time_s=5, floor=20)
 
 class EmptyRaftLog:
     def __init__(self, record):
-        self.promise = record.encode()
+        self.watermark = record.encode()
 
-    def put_promise(self, promise):
-        self.promise = promise
+    def put_watermark(self, watermark):
+        self.watermark = watermark
 
     def first_index(self):
         return 1
@@ -58,12 +58,12 @@ def test_an_entry_without_a_block_adds_little_to_the_ceiling(data, growth):
 @pytest.mark.parametrize(("ceiling", "floor"), [(15, 20), (30, 30)])
 def test_a_restart_without_a_signature_raises_the_floor_to_the_ceiling_and_never_lowers_it(ceiling, floor):
     watermark, log = start(replace(REPAIRED, ceiling=ceiling))
-    assert watermark.floor == WatermarkRecord.decode(log.promise).floor == floor
+    assert watermark.floor == WatermarkRecord.decode(log.watermark).floor == floor
 
 
 def test_a_ledger_that_a_snapshot_put_above_the_ceiling_raises_it():
     watermark, log = start(WatermarkRecord(5), size=50)
-    assert WatermarkRecord.decode(log.promise).ceiling == 50
+    assert WatermarkRecord.decode(log.watermark).ceiling == 50
     assert (watermark.permits(checkpoint(50)), watermark.permits(checkpoint(51))) == (True, False)
 
 
@@ -77,7 +77,7 @@ def test_a_rebuilt_ledger_must_pass_through_the_very_checkpoint_that_was_signed(
 
 def test_the_signed_root_is_compared_only_once():
     watermark, log = start(REPAIRED)
-    log.put_promise(replace(REPAIRED, ceiling=30).encode())
+    log.put_watermark(replace(REPAIRED, ceiling=30).encode())
     assert [watermark.permits(checkpoint(size)) for size in (10, 20, 21)] == [False, False, True]
 
 
@@ -89,7 +89,7 @@ def test_a_repaired_ledger_that_is_past_its_last_signature_or_never_signed_goes_
 
 def test_nothing_is_signed_without_a_ceiling_on_the_disk():
     watermark, log = start(WatermarkRecord(5))
-    log.promise = None
+    log.watermark = None
     assert not watermark.permits(checkpoint(2))
 
 
@@ -120,6 +120,6 @@ def test_a_repaired_ledger_that_still_has_its_signature_keeps_its_floor():
 
 def test_a_missing_watermark_is_written_at_the_start_even_for_an_empty_ledger():
     log = EmptyRaftLog(REPAIRED)
-    log.promise = None
+    log.watermark = None
     SigningWatermark(log, SimpleNamespace(size=0, applied=0), None)
-    assert log.promise == WatermarkRecord(0).encode()
+    assert log.watermark == WatermarkRecord(0).encode()

@@ -52,8 +52,10 @@ def network(tmp_path_factory: pytest.TempPathFactory) -> Network:
 class Ends:
     """Transports of some validators, and what each has been handed."""
 
-    def __init__(self, network: Network, names: list[str], spoken: dict[str, VersionRange] | None = None) -> None:
-        self.spoken = spoken or {}
+    def __init__(
+        self, network: Network, names: list[str], protocol_versions: dict[str, VersionRange] | None = None
+    ) -> None:
+        self.protocol_versions = protocol_versions or {}
         self.versions: dict[str, ProtocolVersions] = {}
         self.heard: dict[str, list[tuple[str, peer_pb2.Envelope]]] = {name: [] for name in names}
         self.transports: dict[str, PeerTransport] = {}
@@ -64,7 +66,10 @@ class Ends:
                 self.heard[name].append((sender, envelope))
 
             versions = self.versions[name] = ProtocolVersions(
-                name, lambda: names, MemoryStore(), spoken=self.spoken.get(name, SUPPORTED_VERSIONS)
+                name,
+                lambda: names,
+                MemoryStore(),
+                protocol_versions=self.protocol_versions.get(name, SUPPORTED_VERSIONS),
             )
             self.transports[name] = PeerTransport(
                 config, NETWORK_ID, deliver, announcement=versions.own, on_announced=versions.hear
@@ -72,8 +77,10 @@ class Ends:
 
 
 @contextlib.asynccontextmanager
-async def ends(network: Network, *names: str, spoken: dict[str, VersionRange] | None = None) -> AsyncIterator[Ends]:
-    made = Ends(network, list(names), spoken)
+async def ends(
+    network: Network, *names: str, protocol_versions: dict[str, VersionRange] | None = None
+) -> AsyncIterator[Ends]:
+    made = Ends(network, list(names), protocol_versions)
     for transport in made.transports.values():
         await transport.start()
     try:
@@ -144,8 +151,8 @@ async def test_messages_arrive_in_order_and_under_the_senders_name(network: Netw
 
 
 async def test_both_ends_of_a_stream_say_which_versions_they_speak(network: Network) -> None:
-    spoken = {"kz-kgd-1": VersionRange(1, 3), "cn-gacc-1": VersionRange(2, 4)}
-    async with ends(network, "kz-kgd-1", "cn-gacc-1", spoken=spoken) as made:
+    protocol_versions = {"kz-kgd-1": VersionRange(1, 3), "cn-gacc-1": VersionRange(2, 4)}
+    async with ends(network, "kz-kgd-1", "cn-gacc-1", protocol_versions=protocol_versions) as made:
 
         async def announced() -> bool:
             return made.versions["kz-kgd-1"].effective == 3 == made.versions["cn-gacc-1"].effective
@@ -155,8 +162,8 @@ async def test_both_ends_of_a_stream_say_which_versions_they_speak(network: Netw
 
 
 async def test_peers_without_a_common_version_exchange_nothing_and_both_report_why(network: Network) -> None:
-    spoken = {"kz-kgd-1": VersionRange(1, 2), "cn-gacc-1": VersionRange(3, 4)}
-    async with ends(network, "kz-kgd-1", "cn-gacc-1", spoken=spoken) as made:
+    protocol_versions = {"kz-kgd-1": VersionRange(1, 2), "cn-gacc-1": VersionRange(3, 4)}
+    async with ends(network, "kz-kgd-1", "cn-gacc-1", protocol_versions=protocol_versions) as made:
 
         async def both_refused() -> bool:
             return all(versions.refusals for versions in made.versions.values())
@@ -177,7 +184,7 @@ async def test_an_invalid_or_unsupported_version_range_ends_the_stream(
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
         batch = peer_pb2.Batch(sender="kz-kgd-2", network=NETWORK_ID, protocol_lowest=lowest, protocol_highest=highest)
         assert await refusal(stub, batch) is grpc.StatusCode.FAILED_PRECONDITION
-        assert made.versions["kz-kgd-1"].said("kz-kgd-2") is None
+        assert made.versions["kz-kgd-1"].announced_by("kz-kgd-2") is None
 
 
 @contextlib.asynccontextmanager
