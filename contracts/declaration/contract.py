@@ -71,11 +71,7 @@ from comity._contracts.kernel.machine import (
     Subject,
     Transitions,
 )
-from comity._contracts.kernel.notes import (
-    RECORDED,
-    any_authority,
-    notes_machine,
-)
+from comity._contracts.kernel.notes import RECORDED, any_authority, notes_machine
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.tables import EventRow, in_order, senders_on, table
 

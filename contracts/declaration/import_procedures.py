@@ -39,12 +39,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from comity._contracts.declaration.additions import (
-    CANCELLED,
-    RELEASED,
-    RELEASED_ON_GUARANTEE,
-    ImportDeclaration,
-)
+from comity._contracts.declaration.additions import CANCELLED, RELEASED, RELEASED_ON_GUARANTEE, ImportDeclaration
 from comity._contracts.declaration.open_refusals import may_refuse
 from comity._contracts.declaration.procedure_marks import (
     BACK_TO_STORAGE,

@@ -8,10 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from comity._contracts.declaration.content_payloads import ATTACHMENTS, CONTENT_3, IMPORT_FIGURES, optional
-from comity._contracts.declaration.content_schemas import (
-    DOCUMENT,
-    MAX_PARTY_CHARS,
-)
+from comity._contracts.declaration.content_schemas import DOCUMENT, MAX_PARTY_CHARS
 from comity._contracts.declaration.field_forms import SEALED_GROUPS
 from comity._contracts.declaration.note_retraction import RETRACT_NOTE
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASE

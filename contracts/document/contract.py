@@ -39,12 +39,7 @@ from comity._contracts.kernel.machine import (
     RecordType,
     Subject,
 )
-from comity._contracts.kernel.notes import (
-    RECORDED,
-    any_authority,
-    notes_machine,
-    reference_guard,
-)
+from comity._contracts.kernel.notes import RECORDED, any_authority, notes_machine, reference_guard
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.reasons import reason_guard
 from comity._contracts.kernel.tables import EventRow, in_order, senders_on, table

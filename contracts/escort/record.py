@@ -10,11 +10,7 @@ from dataclasses import dataclass
 from operator import attrgetter
 from typing import Any
 
-from comity._contracts.escort.encoding import (
-    decode_fields,
-    decode_undo_data,
-    encode_movement,
-)
+from comity._contracts.escort.encoding import decode_fields, decode_undo_data, encode_movement
 from comity._contracts.escort.record_parts import (
     EMPTY_EXTENSION,
     REPORT_FIELDS,

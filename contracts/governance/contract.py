@@ -47,13 +47,7 @@ from comity._contracts.kernel.machine import (
     RecordType,
     Subject,
 )
-from comity._contracts.kernel.notes import (
-    RECORDED,
-    any_authority,
-    notes_machine,
-    reference_guard,
-    store_note,
-)
+from comity._contracts.kernel.notes import RECORDED, any_authority, notes_machine, reference_guard, store_note
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.tables import EventRow, senders_on, table
 

@@ -15,22 +15,8 @@ from typing import Any
 
 from comity._contracts.kernel.deferred import deferred_listing, deferred_view
 from comity._contracts.kernel.identifiers import parse_participant_id
-from comity._contracts.kernel.machine import (
-    ABSENT,
-    OFFICER,
-    REGISTRAR,
-    Contract,
-    Machine,
-    RecordType,
-    Subject,
-)
-from comity._contracts.kernel.notes import (
-    RECORDED,
-    any_authority,
-    notes_machine,
-    reference_guard,
-    store_note,
-)
+from comity._contracts.kernel.machine import ABSENT, OFFICER, REGISTRAR, Contract, Machine, RecordType, Subject
+from comity._contracts.kernel.notes import RECORDED, any_authority, notes_machine, reference_guard, store_note
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.tables import EventRow, senders_on, table
 from comity._contracts.registry.payloads import SCHEMAS

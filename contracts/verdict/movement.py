@@ -30,15 +30,7 @@ from comity._contracts.escort import record as states
 from comity._contracts.escort.account import CROSSED, STATUSES, Entry, account_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.timeline import (
-    DELIVERED,
-    MISSING,
-    PLANNED,
-    RETURNED,
-    RETURNING,
-    UNDER_WAY,
-    Timeline,
-)
+from comity._contracts.escort.timeline import DELIVERED, MISSING, PLANNED, RETURNED, RETURNING, UNDER_WAY, Timeline
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.verdict import remarks
 from comity._contracts.verdict.crossing import crossing_time_ms, vehicle_at

@@ -26,15 +26,7 @@ from comity._contracts.official_documents.indexes import movement_index_key
 from comity._contracts.official_documents.write_offs import uses_key
 from comity._contracts.verdict.cures import is_resolved, last_delivery_ruling
 from comity._contracts.verdict.remark import Remark
-from comity._contracts.verdict.table import (
-    DECISIONS,
-    FLAGS,
-    ORDINARY,
-    PENDING,
-    TOPICS,
-    UNKNOWN_VALUE,
-    classified,
-)
+from comity._contracts.verdict.table import DECISIONS, FLAGS, ORDINARY, PENDING, TOPICS, UNKNOWN_VALUE, classified
 from comity._contracts.verdict.witnesses import unwitnessed_remarks, without_placeholder
 from comity._ledger.statement import Statement
 

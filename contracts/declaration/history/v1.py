@@ -16,27 +16,16 @@ from comity._contracts.declaration.record import (
     WITHDRAWN,
     number_key,
 )
-from comity._contracts.declaration.rules import (
-    amendments,
-    decisions,
-    exits,
-)
+from comity._contracts.declaration.rules import amendments, decisions, exits
 from comity._contracts.declaration.rules.movements import Movements
 from comity._contracts.governance.legal_basis import basis_refusal_on
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, with_field, with_machine, without
 from comity._contracts.kernel.identifiers import IdentifierError
-from comity._contracts.kernel.machine import (
-    DECLARANT,
-    Context,
-    Contract,
-    refuses,
-)
+from comity._contracts.kernel.machine import DECLARANT, Context, Contract, refuses
 from comity._contracts.kernel.official_time import date_of
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.released_tables import parse_national_number_1
-from comity._contracts.kernel.schema import (
-    map_of,
-)
+from comity._contracts.kernel.schema import map_of
 from comity._contracts.kernel.tables import senders_on
 
 SCHEMAS_1 = {

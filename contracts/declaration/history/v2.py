@@ -13,14 +13,7 @@ from comity._contracts.declaration.content_schemas import CONTENT_2
 from comity._contracts.declaration.history import v3, v5
 from comity._contracts.declaration.payloads import IMPORT_EVENTS
 from comity._contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
-from comity._contracts.declaration.record import (
-    ACCEPTED,
-    CLEARED,
-    RECOGNISED,
-    REGISTERED,
-    RELEASED,
-    Declaration,
-)
+from comity._contracts.declaration.record import ACCEPTED, CLEARED, RECOGNISED, REGISTERED, RELEASED, Declaration
 from comity._contracts.declaration.rules import (
     amendments,
     content,
@@ -37,17 +30,9 @@ from comity._contracts.declaration.rules.numbers import number_can_be_given
 from comity._contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity._contracts.governance.legal_basis import legal_basis_is_valid_today
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, with_field, without
-from comity._contracts.kernel.machine import (
-    DECLARANT,
-    Context,
-    Contract,
-    refuses,
-)
+from comity._contracts.kernel.machine import DECLARANT, Context, Contract, refuses
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.schema import (
-    Schema,
-    map_of,
-)
+from comity._contracts.kernel.schema import Schema, map_of
 from comity._contracts.kernel.tables import in_order, senders_on
 
 

@@ -8,28 +8,14 @@ from __future__ import annotations
 from functools import cache
 
 from comity._contracts.declaration.history import v4, v5
-from comity._contracts.declaration.record import (
-    CLEARED,
-    RELEASED,
-)
+from comity._contracts.declaration.record import CLEARED, RELEASED
 from comity._contracts.declaration.required_documents import REFUSALS, release_refusal
-from comity._contracts.declaration.rules import (
-    amendments,
-    content,
-    decisions,
-    exits,
-    numbers,
-    recognition,
-)
+from comity._contracts.declaration.rules import amendments, content, decisions, exits, numbers, recognition
 from comity._contracts.declaration.rules.amendments import track_content
 from comity._contracts.declaration.rules.decisions import reason_is_given
 from comity._contracts.declaration.rules.movements import Movements
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, without
-from comity._contracts.kernel.machine import (
-    Context,
-    Contract,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, Contract, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.tables import in_order
 from comity._contracts.official_documents.coverage import Matcher

@@ -16,25 +16,14 @@ from comity._contracts.declaration.additions import (
     ImportDeclaration,
 )
 from comity._contracts.declaration.history import v5
-from comity._contracts.declaration.record import (
-    RECOGNISED,
-    Declaration,
-    number_key,
-)
-from comity._contracts.declaration.rules import (
-    imports,
-    number_corrections,
-)
+from comity._contracts.declaration.record import RECOGNISED, Declaration, number_key
+from comity._contracts.declaration.rules import imports, number_corrections
 from comity._contracts.declaration.rules.decisions import reason_is_given
 from comity._contracts.declaration.rules.imports import entering, import_figures
 from comity._contracts.declaration.rules.movements import Movements
 from comity._contracts.declaration.rules.numbers import number_can_be_given
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, with_field, with_machine, without
-from comity._contracts.kernel.machine import (
-    Context,
-    Contract,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, Contract, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.tables import in_order
 

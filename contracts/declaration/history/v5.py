@@ -49,13 +49,7 @@ from comity._contracts.declaration.rules.numbers import number_can_be_given
 from comity._contracts.declaration.sealed_field_rules import open_fields, sealed_field_kinds
 from comity._contracts.governance.legal_basis import legal_basis_is_valid_today
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, without
-from comity._contracts.kernel.machine import (
-    Context,
-    Contract,
-    Guard,
-    refusals,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, Contract, Guard, refusals, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.tables import in_order
 

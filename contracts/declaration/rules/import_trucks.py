@@ -38,10 +38,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import cast
 
-from comity._contracts.declaration.additions import (
-    CANCELLED,
-    ImportDeclaration,
-)
+from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration
 from comity._contracts.declaration.import_decisions import assigned_import
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.rules.imports import misnumbered, record_limits

@@ -32,11 +32,7 @@ from comity._contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity._contracts.declaration.procedure_marks import with_procedure
 from comity._contracts.declaration.record import NONE, Declaration, number_key
 from comity._contracts.declaration.rules import decisions, sides
-from comity._contracts.kernel.machine import (
-    Context,
-    Guard,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.cbor import encode
 

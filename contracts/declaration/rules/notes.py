@@ -15,12 +15,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity._contracts.declaration.note_retraction import (
-    EXCESS_NOTE,
-    Notes,
-    retraction_guard,
-    sign_retraction,
-)
+from comity._contracts.declaration.note_retraction import EXCESS_NOTE, Notes, retraction_guard, sign_retraction
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.harmless_notes import make_room
 from comity._contracts.kernel.machine import OFFICER, Context, refuses

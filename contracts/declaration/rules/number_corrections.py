@@ -7,7 +7,6 @@ from typing import Any
 
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.record import NONE, RECOGNISED, SUSPENDED, Declaration, number_key
-from comity._contracts.declaration.rules import imports as v3
 from comity._contracts.declaration.rules.imports import import_state, misnumbered
 from comity._contracts.declaration.rules.numbers import (
     NUMBER_REFUSALS,
@@ -73,8 +72,8 @@ def corrected_number_is_free_or_shared(ctx: Context) -> Outcome | None:
     refusal = corrected_number_is_valid(ctx)
     if refusal is not Outcome.DECLARATION_NUMBER_TAKEN:
         return refusal
-    is_of_import = v3.misnumbered(ctx) is not None
-    if is_of_import and v3.import_state(ctx.record, ctx.payload) not in (NONE, CANCELLED):
+    is_of_import = misnumbered(ctx) is not None
+    if is_of_import and import_state(ctx.record, ctx.payload) not in (NONE, CANCELLED):
         return refusal
     return sharing_refusal(ctx, is_of_import=is_of_import)
 

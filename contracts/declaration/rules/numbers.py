@@ -7,13 +7,7 @@ its date of issue, and in China also the direction of trade; an impossible numbe
 
 from __future__ import annotations
 
-from comity._contracts.declaration.record import (
-    ACCEPTED,
-    CLEARED,
-    RELEASED,
-    UNDER_CONTROL,
-    number_key,
-)
+from comity._contracts.declaration.record import ACCEPTED, CLEARED, RELEASED, UNDER_CONTROL, number_key
 from comity._contracts.kernel.identifiers import CnNumber, IdentifierError, KzNumber, parse_other_number
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.official_time import local_date

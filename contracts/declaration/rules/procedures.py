@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity._contracts.declaration import procedure_marks as marks
-from comity._contracts.declaration.rules import imports as v3
+from comity._contracts.declaration.rules.imports import current_import
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 
@@ -25,7 +25,7 @@ def procedure_fits_figures(ctx: Context) -> Outcome | None:
 @refuses(Outcome.IMPORT_PROCEDURE_UNCLEAR, Outcome.REFUSAL_ALREADY_APPROVED)
 def procedure_changes_expressly(ctx: Context) -> Outcome | None:
     """The amendment states its procedure, unless the import is a release. An approved refusal keeps its procedure."""
-    current = v3.current_import(ctx)
+    current = current_import(ctx)
     recorded = marks.procedure_of(current)
     stated = ctx.payload.get("procedure", marks.procedure_in(ctx.payload["figures"]))
     if stated == recorded:
@@ -43,4 +43,4 @@ def procedure_changes_expressly(ctx: Context) -> Outcome | None:
 @refuses(Outcome.REFUSAL_ALREADY_APPROVED)
 def refusal_is_not_approved(ctx: Context) -> Outcome | None:
     """The import is not an approved destruction, abandonment or return."""
-    return Outcome.REFUSAL_ALREADY_APPROVED if marks.is_approved(v3.current_import(ctx), marks.REFUSING) else None
+    return Outcome.REFUSAL_ALREADY_APPROVED if marks.is_approved(current_import(ctx), marks.REFUSING) else None

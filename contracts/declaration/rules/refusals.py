@@ -34,7 +34,7 @@ from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.export_trucks import only_truck
 from comity._contracts.declaration.procedure_marks import REFUSING_REASON_CODES
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.rules import imports as v3
+from comity._contracts.declaration.rules.imports import current_import
 from comity._contracts.declaration.rules.movements import Carries
 from comity._contracts.declaration.rules.procedures import refusal_is_not_approved
 from comity._contracts.kernel.machine import OFFICER, SYSTEM, Context, Guard, refuses
@@ -49,7 +49,7 @@ def _with_import(record: Declaration, old: ImportDeclaration, new: ImportDeclara
 def recording_refusal(has_crossed: Callable[[Context, str], bool]) -> FollowUp:
     def record_refusal(ctx: Context, after: Declaration) -> Declaration:
         """Add to a cancelled import what the statement says about its goods."""
-        before = v3.current_import(ctx)
+        before = current_import(ctx)
         is_refused = ctx.payload.get("refused", ctx.payload.get("reason_code") in REFUSING_REASON_CODES)
         movements = before.movements
         if ctx.payload.get("refused") is False:

@@ -7,13 +7,7 @@ with its own key. The log shows that the system signed, so the authority vouches
 from __future__ import annotations
 
 from comity._contracts.declaration.rules import sides
-from comity._contracts.kernel.machine import (
-    DECLARANT,
-    OFFICER,
-    SYSTEM,
-    Context,
-    refuses,
-)
+from comity._contracts.kernel.machine import DECLARANT, OFFICER, SYSTEM, Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.succession import acts_for

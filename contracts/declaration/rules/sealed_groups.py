@@ -35,7 +35,7 @@ from __future__ import annotations
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.field_forms import SEALED_GROUPS
 from comity._contracts.declaration.record import Content, Declaration, content_of
-from comity._contracts.declaration.rules import imports as v3
+from comity._contracts.declaration.rules.imports import find_import, misnumbered
 from comity._contracts.declaration.sealed_field_rules import open_fields, sealed_field_kinds
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
@@ -52,7 +52,7 @@ def _sealed_import_key(ctx: Context, number: str) -> str:
 
 
 def _has_sealed_values(record: Declaration, number: str) -> bool:
-    declared = v3.find_import(record, number)
+    declared = find_import(record, number)
     return declared is not None and "commitments" in (declared.figures_payload() or ())
 
 
@@ -154,7 +154,7 @@ def remember_sealed_import(ctx: Context, after: Declaration) -> Declaration:
 
 def remember_renumbered_import(ctx: Context, after: Declaration) -> Declaration:
     """Keep an import's values sealed under its corrected number, and under the wrong one, which a system may resend."""
-    if v3.misnumbered(ctx) is not None and _has_ever_sealed_values(ctx, ctx.payload["wrong"]):
+    if misnumbered(ctx) is not None and _has_ever_sealed_values(ctx, ctx.payload["wrong"]):
         for name in ("wrong", "number"):
             ctx.working.put(_sealed_import_key(ctx, ctx.payload[name]), ("value",))
     return after

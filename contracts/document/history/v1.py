@@ -6,20 +6,11 @@ from dataclasses import replace
 
 from comity._contracts.document.history import v2, v3
 from comity._contracts.document.payloads import GOODS_LINE, INSPECTION, MAX_GOODS_LINES, SCHEMAS
-from comity._contracts.document.rules import (
-    issuing,
-)
+from comity._contracts.document.rules import issuing
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, with_field
-from comity._contracts.kernel.machine import (
-    Context,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.schema import (
-    Schema,
-    list_of,
-    map_of,
-)
+from comity._contracts.kernel.schema import Schema, list_of, map_of
 
 _GOODS_LINE = with_field(GOODS_LINE, "hs", meaning="if any line has none, the document covers any goods")
 _GOODS_LINE = with_field(_GOODS_LINE, "mass_g", meaning="net mass, for information")

@@ -7,20 +7,9 @@ from dataclasses import replace
 from comity._contracts.document.history import v3
 from comity._contracts.document.payloads import SCHEMAS
 from comity._contracts.document.recall import sides_to_tell
-from comity._contracts.document.rules import (
-    acknowledgement,
-    inspections,
-    issuing,
-    named_trucks,
-    presenting,
-    targets,
-)
+from comity._contracts.document.rules import acknowledgement, inspections, issuing, named_trucks, presenting, targets
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version
-from comity._contracts.kernel.machine import (
-    Context,
-    refusals,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, refusals, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.tables import in_order
 

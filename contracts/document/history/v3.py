@@ -4,19 +4,10 @@ from __future__ import annotations
 
 from comity._contracts.document.contract import DOCUMENT
 from comity._contracts.document.payloads import SCHEMAS
-from comity._contracts.document.rules import (
-    inspections,
-    issuing,
-    named_trucks,
-    presenting,
-)
+from comity._contracts.document.rules import inspections, issuing, named_trucks, presenting
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version
-from comity._contracts.kernel.machine import (
-    Guard,
-)
-from comity._contracts.kernel.notes import (
-    store_note,
-)
+from comity._contracts.kernel.machine import Guard
+from comity._contracts.kernel.notes import store_note
 from comity._contracts.kernel.tables import in_order
 
 

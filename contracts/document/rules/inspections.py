@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity._contracts.document import payloads as v1
 from comity._contracts.document.payloads import CONFORMS
 from comity._contracts.document.rules.targets import reject
 from comity._contracts.escort.changeover import timeline_of
@@ -29,7 +28,7 @@ def inspected_load_is_current(ctx: Context) -> Outcome | None:
     if "load" not in inspection:
         return None
     named, present = inspection["load"], _inspected_load(ctx).load_number
-    if named == present or (named < present and inspection["result"] != v1.CONFORMS):
+    if named == present or (named < present and inspection["result"] != CONFORMS):
         return None
     ctx.detail = f"inspection.load: expected {present}, got {named}"
     return Outcome.INSPECTED_LOAD_DIFFERS

@@ -26,23 +26,12 @@ from comity._contracts.document.rules.targets import (
 from comity._contracts.document.rules.validity import date_text, day_of, period_in, signed_before, start_ms
 from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
-from comity._contracts.kernel.machine import (
-    AGENCY,
-    DEADLINE,
-    Context,
-    DeadlineContext,
-    Effect,
-    refuses,
-)
+from comity._contracts.kernel.machine import AGENCY, DEADLINE, Context, DeadlineContext, Effect, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.reasons import stated_reason
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.ids import document_id, kind_in
-from comity._contracts.official_documents.indexes import (
-    ISSUED_KEY,
-    add_held,
-    add_presented,
-)
+from comity._contracts.official_documents.indexes import ISSUED_KEY, add_held, add_presented
 from comity._contracts.official_documents.kinds import document_kinds
 from comity._contracts.official_documents.line_limits import open_lines
 from comity._contracts.official_documents.objections import has_open_note

@@ -30,9 +30,7 @@ from comity._contracts.official_documents.indexes import (
     presenters_key,
 )
 from comity._contracts.official_documents.objections import stopping_sides
-from comity._contracts.official_documents.record import (
-    OfficialDocument,
-)
+from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.official_documents.write_offs import existing_document, movement_documents
 from comity._contracts.registry.firms import exceeds_share, is_firm
 

@@ -44,11 +44,7 @@ from comity._contracts.escort.rules.goods_lines import amended_lines_are_few_eno
 from comity._contracts.escort.rules.guards import has_occasion, reason_is_given
 from comity._contracts.escort.rules.lanes import seals_are_as_many_as_expected
 from comity._contracts.escort.rules.listed_producers import officer_checks_listed_producers
-from comity._contracts.escort.rules.notes import (
-    officer_records_lift,
-    sender_is_not_the_suspect,
-    sender_may_settle_note,
-)
+from comity._contracts.escort.rules.notes import officer_records_lift, sender_is_not_the_suspect, sender_may_settle_note
 from comity._contracts.escort.rules.result_checks import (
     ResultCheck,
     goods_may_start,

@@ -54,12 +54,7 @@ from comity._contracts.escort.rules.identity import compare_identity, record_poo
 from comity._contracts.escort.rules.invariants import excesses
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.mass import fix_the_estimate, take_amount
-from comity._contracts.escort.rules.quantities import (
-    agrees,
-    declared_amount,
-    differs_from,
-    divided,
-)
+from comity._contracts.escort.rules.quantities import agrees, declared_amount, differs_from, divided
 from comity._contracts.escort.rules.scales import may_vote, outvote, outvote_plates
 from comity._contracts.escort.rules.stale_readings import date_new_findings, keep_newer_findings, weighs_earlier_load
 from comity._contracts.escort.rules.tares import lacks_tare, premature_tares, take_tare, tare_of_weighing

@@ -32,14 +32,7 @@ from comity._contracts.escort.rules.findings import open_finding
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.procedural_findings import HOLD_LIFTED
 from comity._contracts.escort.rules.seals import end_seals, seals_in_force
-from comity._contracts.escort.timeline import (
-    HELD,
-    LATE,
-    MISREAD,
-    OFFERED,
-    PHASE_OF,
-    VEHICLE_CHANGED,
-)
+from comity._contracts.escort.timeline import HELD, LATE, MISREAD, OFFERED, PHASE_OF, VEHICLE_CHANGED
 from comity._contracts.kernel.deadlines import ceil_s
 from comity._contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, DeadlineContext
 from comity._contracts.registry.record import load_participant

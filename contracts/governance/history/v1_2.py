@@ -9,11 +9,7 @@ from comity._contracts.governance.history import v3, v4
 from comity._contracts.governance.payloads import CHANGE, propose_schema
 from comity._contracts.governance.rules import proposals
 from comity._contracts.kernel.earlier_versions import earlier_version
-from comity._contracts.kernel.machine import (
-    Context,
-    refusals,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, refusals, refuses
 from comity._contracts.kernel.outcome import Outcome
 
 

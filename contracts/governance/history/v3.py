@@ -6,11 +6,7 @@ from comity._contracts.governance.history import v4
 from comity._contracts.governance.payloads import CHANGE_3, SCHEMAS, propose_schema
 from comity._contracts.governance.rules import proposals
 from comity._contracts.kernel.earlier_versions import earlier_version, without
-from comity._contracts.kernel.machine import (
-    Context,
-    refusals,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, refusals, refuses
 from comity._contracts.kernel.outcome import Outcome
 
 _OF_DOCUMENTS = (Outcome.GOVERNED_DOCUMENT_KIND_UNKNOWN, Outcome.DOCUMENT_KIND_NOT_ALLOWED)

@@ -6,9 +6,7 @@ from comity._contracts.governance.contract import GOVERNANCE
 from comity._contracts.governance.payloads import CHANGE_4, SCHEMAS, propose_schema
 from comity._contracts.governance.rules import proposals
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version
-from comity._contracts.kernel.machine import (
-    Guard,
-)
+from comity._contracts.kernel.machine import Guard
 
 
 def checking_changes(guard: Guard) -> tuple[Formerly, ...]:

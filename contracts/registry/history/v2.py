@@ -6,16 +6,11 @@ It accepts a non-canonical key encoding with a different thumbprint, so a revoke
 from __future__ import annotations
 
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, without
-from comity._contracts.kernel.machine import (
-    Context,
-    refuses,
-)
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.released_tables import KEY_ALGORITHMS_1
 from comity._contracts.registry.history import v3
-from comity._contracts.registry.record import (
-    key_index_key,
-)
+from comity._contracts.registry.record import key_index_key
 from comity._contracts.registry.rules import keys, main_registrar, participants
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import Malformed

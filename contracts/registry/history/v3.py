@@ -3,14 +3,8 @@
 from __future__ import annotations
 
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, with_field, without
-from comity._contracts.kernel.machine import (
-    ORIGINAL_ROLES,
-    REGISTRAR,
-)
-from comity._contracts.kernel.schema import (
-    choice,
-    list_of,
-)
+from comity._contracts.kernel.machine import ORIGINAL_ROLES, REGISTRAR
+from comity._contracts.kernel.schema import choice, list_of
 from comity._contracts.kernel.tables import senders_on
 from comity._contracts.registry.history import v4
 from comity._contracts.registry.rules import sides

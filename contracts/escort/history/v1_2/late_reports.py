@@ -21,13 +21,7 @@ from typing import Any
 from comity._contracts.escort.base.positions import MAX_FORMER_TRUCKS
 from comity._contracts.escort.history.v1_2 import effects as do
 from comity._contracts.escort.history.v1_2 import guards as guard
-from comity._contracts.escort.record import (
-    ABORTED,
-    ARRIVED,
-    RECOVERY,
-    RETURNED,
-    Movement,
-)
+from comity._contracts.escort.record import ABORTED, ARRIVED, RECOVERY, RETURNED, Movement
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 

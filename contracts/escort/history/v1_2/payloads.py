@@ -27,9 +27,7 @@ from comity._contracts.escort.payloads.fields import (
     SEAL,
     VEHICLE,
 )
-from comity._contracts.kernel.identifiers import (
-    parse_ucr,
-)
+from comity._contracts.kernel.identifiers import parse_ucr
 from comity._contracts.kernel.schema import (
     Field,
     Schema,
