@@ -97,7 +97,9 @@ def test_the_console_gives_every_event_of_a_movement_a_purpose():
 
 
 # Contracts decide by their own lists, a lane lists what it signs itself, and the demo only writes.
-NOT_READERS = re.compile(r"/v\d|contracts/(escort/(rules|base)|registry|governance)/|api/bridge/lane/|nodes/demo/")
+NOT_READERS = re.compile(
+    r"/v\d|contracts/(\w+/(rules|history|base|payloads|contract)\b|registry/|governance/)|api/bridge/lane/|nodes/demo/"
+)
 OF_RELEASED_VERSIONS = "it describes only released contract versions, which gain no event"
 TESTED = "a test compares it with the catalogue"
 OF_ONE_PROGRAM = "it lists what one program offers, and classifies nothing"

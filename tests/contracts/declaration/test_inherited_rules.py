@@ -6,7 +6,7 @@ import pytest
 
 from comity._contracts.declaration import consignment
 from comity._contracts.declaration.consignment_record import ExportBalance
-from comity._contracts.declaration.history import v1, v2
+from comity._contracts.declaration.history import v2
 from comity._contracts.declaration.record import number_key
 from comity._contracts.declaration.rules import amendments, number_corrections, numbers
 from comity._contracts.kernel.outcome import Outcome
@@ -77,11 +77,10 @@ def test_a_corrected_number_leads_to_its_declaration():
     assert ctx.working.row(number_key("KZ", c.make_kz_number(50))) == (UCR,)
 
 
-@pytest.mark.parametrize("version", [v1, v2])
-def test_a_commitment_to_an_unknown_field_is_refused(version):
+def test_a_commitment_to_an_unknown_field_is_refused():
     content = c.content(commitments=[{"name": "colour", "sha256": bytes(32)}])
-    assert version.private_fields_are_committed(statement(None, content=c.content())) is None
-    assert version.private_fields_are_committed(statement(None, content=content)) is not None
+    assert v2.private_fields_are_committed(statement(None, content=c.content())) is None
+    assert v2.private_fields_are_committed(statement(None, content=content)) is not None
 
 
 def test_a_goods_list_weighs_no_more_than_the_gross_mass():

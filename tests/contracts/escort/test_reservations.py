@@ -8,6 +8,7 @@ from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort import reservations
 from comity._contracts.escort.record import container_key
+from comity._contracts.escort.record_parts import Custody, PartedGoods, UnloadingDifference
 from comity._contracts.escort.reservations import FREE, GONE, UNDER_WAY
 from comity._contracts.kernel.machine import ContractBug
 from comity._contracts.kernel.parameters import read_parameters
@@ -26,7 +27,7 @@ from tests.support.harnesses.memory_post import MACHINES, T
 
 BOTH = ((UCR, 1), (SECOND_UCR, 1))
 SHARES = ((UCR, 20 * T), (SECOND_UCR, 10 * T))
-ALL_MISSING = ((UCR, MACHINES, 0, True),)
+ALL_MISSING = (UnloadingDifference(UCR, MACHINES, 0, True),)
 
 
 def truck(state, *, abroad=False, mass_g=30 * T, came_from=None, plan=None, **extension):
@@ -142,7 +143,7 @@ def test_a_load_fills_its_declarations_in_order_unless_it_matches_what_remains(g
         ("started", {"tare_g": 5 * T}, ([25], [])),
         ("started", {"shares": SHARES[:1]}, ([20], [])),
         ("started", {"found": ALL_MISSING}, ([], [])),
-        ("started", {"found": ((UCR, MACHINES, T, False),)}, ([30], [])),
+        ("started", {"found": (UnloadingDifference(UCR, MACHINES, T, False),)}, ([30], [])),
         ("discharged", {"abroad": True, "mass_g": None}, ([], [30])),
     ],
 )
@@ -202,11 +203,11 @@ def test_a_replaced_declaration_is_freed():
         ("taken off", NOW, {}, FREE),
         ("taken off", 1, {"abroad": True}, FREE),
         ("taken off", NOW, {"abroad": True}, GONE),
-        ("unloaded", NOW, {"handed_over": ("cn-gacc", "carrier", NOW, b"")}, GONE),
+        ("unloaded", NOW, {"handed_over": Custody("cn-gacc", "carrier", NOW, b"")}, GONE),
     ],
 )
 def test_goods_that_left_the_truck_stay_on_the_side_that_had_custody(how, at_ms, changes, status):
-    parted = ((SECOND_UCR, 1, how, at_ms, T), (OTHER_UCR, 1, "unloaded", NOW, T))
+    parted = (PartedGoods(SECOND_UCR, 1, how, at_ms, T), PartedGoods(OTHER_UCR, 1, "unloaded", NOW, T))
     assert (SECOND_UCR, status, T) in reservations.counted_goods(truck("held", parted=parted, **changes))
 
 

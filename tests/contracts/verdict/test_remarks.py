@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from comity._contracts.escort.additions import WeatherGain
+from comity._contracts.escort.record_parts import Control
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._contracts.verdict.remark import verdict_of
 from comity._contracts.verdict.remarks import of_breaches, of_movement, of_statements, of_suspension
@@ -36,7 +37,7 @@ def added(at="discharged", **changes):
 
 RULED_LOST = step("ruled", "aborted", "rule")
 CASES = {
-    "a control without a result": ({"extension": {"controls": (("physical", "", KZ, NOW, STATEMENT),)}}, ""),
+    "a control without a result": ({"extension": {"controls": (Control("physical", "", KZ, NOW, STATEMENT),)}}, ""),
     "a dropped finding": ({"finding_count": 1}, "not_shown:entries"),
     "a dropped incident": ({"incident_count": 1}, "not_shown:entries"),
     "a full list of notes": ({"notes": (note(""),) * MAX_NOTES_KEPT}, "not_shown:entries"),

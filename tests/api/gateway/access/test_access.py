@@ -20,7 +20,7 @@ from comity._api.protocol.problems import PROBLEMS, Problem, type_of
 from comity._api.protocol.tokens import TOKEN_MAX_BYTES, _accepted_names, parse_token, sign_token, verify_token
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.escort.record import active_terminal_authorities
-from comity._contracts.escort.record_parts import EMPTY_EXTENSION, GateReading
+from comity._contracts.escort.record_parts import EMPTY_EXTENSION, GateReading, PartedGoods
 from comity._contracts.registry.record import REVOKED, SUSPENDED
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.support.gateway.fake_validator import ORIGIN, FakeLedger, signed_statement
@@ -323,8 +323,8 @@ async def test_a_declarant_still_sees_a_movement_that_no_longer_carries_its_good
     """That is exactly when the declarant needs the proof."""
     put_declaration(running.ledger, declaration(UCR, DECLARANT))
     put_declaration(running.ledger, declaration(OTHER_UCR, "kz/declarant/other"))
-    gone = replace(EMPTY_EXTENSION, parted=((OTHER_UCR, 1, how, 5, 1_000_000),))
-    put_movement(running.ledger, replace(movement(MRNS[0], state="arrived"), particulars=gone))
+    gone = replace(EMPTY_EXTENSION, parted=(PartedGoods(OTHER_UCR, 1, how, 5, 1_000_000),))
+    put_movement(running.ledger, replace(movement(MRNS[0], state="arrived"), stored_extension=gone))
     put_movement(running.ledger, movement(MRNS[1]))
     for who, own in ((DECLARANT, set(MRNS[:2])), ("kz/declarant/other", {MRNS[0]})):
         headers = running.auth(who)
