@@ -13,17 +13,13 @@ from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling,
 from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
 from comity._contracts.declaration.freed_trucks import ends_unlisted_refusal, freed_trucks
 from comity._contracts.declaration.import_coverage import is_import_statement
+from comity._contracts.declaration.open_refusals import OPEN_REFUSAL_PREFIX
 from comity._contracts.declaration.record import Declaration, load_declaration
-from comity._contracts.declaration.v6.open_refusals import OPEN_REFUSAL_PREFIX
 from comity._contracts.equipment.subjects import unescape_plate
 from comity._contracts.escort.alarms import alarm_source, alarm_state, may_record_lift
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import is_dismissal
 from comity._contracts.escort.record import Movement, load_movement
-from comity._contracts.escort.summary.cures import is_correction
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.remarks import of_breaches
-from comity._contracts.escort.summary.witnesses import unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, Finding, Timeline
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.governance.record import last_change_key
@@ -32,6 +28,10 @@ from comity._contracts.kernel.note_roles import lifter_in
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.terminal_steps import is_customs_lane, is_yard
+from comity._contracts.verdict.cures import is_correction
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.remarks import of_breaches
+from comity._contracts.verdict.witnesses import unwitnessed_remarks
 from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
 

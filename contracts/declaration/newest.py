@@ -4,22 +4,19 @@ A new version changes the imports here and nowhere else. Contracts and stored fo
 name a version, because their behaviour may not change with the next one.
 """
 
-from comity._contracts.declaration.v3.content_rules import Fault, consistency_fault, figures_fault, mass_fault
-from comity._contracts.declaration.v3.payloads import CONTENT_3 as CONTENT
-from comity._contracts.declaration.v3.payloads import DOCUMENT_3 as DOCUMENT
-from comity._contracts.declaration.v3.payloads import GOODS_ITEM_3 as GOODS_ITEM
-from comity._contracts.declaration.v3.payloads import (
+from comity._contracts.declaration.content_payloads import CONTENT_3 as CONTENT
+from comity._contracts.declaration.content_payloads import DOCUMENT_3 as DOCUMENT
+from comity._contracts.declaration.content_payloads import GOODS_ITEM_3 as GOODS_ITEM
+from comity._contracts.declaration.content_payloads import (
     IMPORT_FIGURES,
-    IMPORT_SCHEMAS,
     MAX_DESCRIPTION_CHARS,
     MAX_DOCUMENTS,
     MAX_NATIONAL_FIELDS,
     MAX_QUANTITIES,
 )
-from comity._contracts.declaration.v5.imports import MAX_MOVEMENTS_NAMED
-from comity._contracts.declaration.v6.sealed_groups import SEALED_GROUPS
-
-IMPORT_EVENTS = (*IMPORT_SCHEMAS, "assign_import")
+from comity._contracts.declaration.content_rules import Fault, consistency_fault, figures_fault, mass_fault
+from comity._contracts.declaration.field_forms import SEALED_GROUPS
+from comity._contracts.declaration.payloads import IMPORT_EVENTS, MAX_MOVEMENTS_NAMED
 
 __all__ = [
     "CONTENT",
@@ -27,7 +24,6 @@ __all__ = [
     "GOODS_ITEM",
     "IMPORT_EVENTS",
     "IMPORT_FIGURES",
-    "IMPORT_SCHEMAS",
     "MAX_DESCRIPTION_CHARS",
     "MAX_DOCUMENTS",
     "MAX_MOVEMENTS_NAMED",

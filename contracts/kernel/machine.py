@@ -93,7 +93,7 @@ class Context:
     record: Any = None
     # A guard's explanation of a rejection: the field, what was expected, what was found. Never stored in the state.
     detail: str | None = None
-    # Other records that a guard has loaded, cached for later guards and the effect.
+    # What a guard has loaded or computed, for later guards and the effect, as in `contracts.escort.rules.definition`.
     looked_up: Any = None
 
 
@@ -245,3 +245,9 @@ class Contract:
     sources: tuple[str, ...] = ()  # the conventions and standards that define the procedure
     codes: Mapping[str, Any] = field(default_factory=dict)  # the rule for each code that statements may carry
     listing: Listing | None = None  # who acts next, and how records are listed and found
+
+
+def kind_parts(kind: str) -> tuple[str, str]:
+    """Split a statement kind such as `escort.plan` into contract name and event."""
+    name, _, event = kind.partition(".")
+    return name, event

@@ -70,7 +70,7 @@ from comity._ledger.tlog.note import NoteSigner, is_key_name
 from comity._ledger.tlog.policy import Policy
 
 MAX_PASS_BYTES = 16 * 1024
-# Copied from `contracts.escort.base.fields`, `contracts.kernel.parameters`, `contracts.escort.record` and
+# Copied from `contracts.escort.payloads.fields`, `contracts.kernel.parameters`, `contracts.escort.record` and
 # `contracts.declaration.record`, so that a gate starts quickly without importing them. A test keeps them equal.
 MAX_DECLARATIONS, MAX_CONTAINERS, MAX_SEALS = 20, 10, 32
 MAX_PASS_MINUTES = 1_440
@@ -492,8 +492,8 @@ def check_time(facts: PassFacts, at_s: int) -> None:
         )
 
 
-def check_seen(what: str, said: Sequence[str], seen: Sequence[str]) -> None:
+def check_seen(what: str, stated: Sequence[str], seen: Sequence[str]) -> None:
     """Raise Untrue unless what the gate observed is exactly what the pass lists."""
-    if sorted(said) != sorted(seen):
-        expected, got = (", ".join(sorted(each)) or "none" for each in (said, seen))
+    if sorted(stated) != sorted(seen):
+        expected, got = (", ".join(sorted(each)) or "none" for each in (stated, seen))
         raise Untrue("other_" + what, f"pass is for other {what}: expected {expected}, got {got}")

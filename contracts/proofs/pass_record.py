@@ -13,8 +13,8 @@ from typing import Any, NamedTuple, cast
 
 from comity._contracts.escort import record as states
 from comity._contracts.escort.additions import Additions, Clearance, PoorReading, VehicleChange
-from comity._contracts.escort.record import Custody, Movement, Plan, Seal, movement_key, seal_key
-from comity._contracts.escort.record_extension import MovementExtension
+from comity._contracts.escort.record import Movement, movement_key, seal_key
+from comity._contracts.escort.record_parts import Custody, MovementExtension, Plan, Seal
 from comity._contracts.escort.rules.claims import plate_key
 from comity._contracts.escort.rules.commit import record_steps
 from comity._contracts.escort.rules.containers import settled_containers_g
@@ -25,7 +25,6 @@ from comity._contracts.escort.rules.outage import note_arrival
 from comity._contracts.escort.rules.quantities import goods_permille, scale_floor_g
 from comity._contracts.escort.rules.readings import record_reading
 from comity._contracts.escort.rules.vehicle_mass import last_weighing, road_times_ms
-from comity._contracts.escort.rules.versions import VERSION_7, rules_in_force
 from comity._contracts.escort.timeline import (
     GRAMS,
     PHASE_OF,
@@ -36,6 +35,7 @@ from comity._contracts.escort.timeline import (
     Supplement,
     Timeline,
 )
+from comity._contracts.escort.versions import VERSION_7, rules_in_force
 from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.kernel.parameters import PARAMETERS, encode_parameter, parameter_key, read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
@@ -117,7 +117,7 @@ def record_of(facts: PassFacts) -> Movement:
         truck="",
         vehicle=facts.vehicle,
         seals=_seals(facts.seals),
-        particulars=MovementExtension(
+        stored_extension=MovementExtension(
             empty=not facts.declarations, tare_g=baseline.tare_g, containers_g=baseline.containers_g
         ),
         timeline=_timeline(facts, baseline),

@@ -11,6 +11,7 @@ import re
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import astuple, fields
+from itertools import groupby
 from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
@@ -18,7 +19,7 @@ from typing import Any
 from comity import _contracts as contracts
 from comity._contracts.catalogue import CONTRACTS, MANDATORY_CONTRACTS
 from comity._contracts.declaration import field_forms, quantities
-from comity._contracts.escort.rules import quantities as movement_quantities
+from comity._contracts.escort import timeline
 from comity._contracts.escort.timeline import FINDING_KINDS
 from comity._contracts.kernel import canonical, container_types, identifiers, released_tables
 from comity._contracts.kernel.machine import Contract, Machine, refusals
@@ -30,6 +31,8 @@ from comity._contracts.official_documents.kinds import DEFAULT_KINDS
 RELEASED = Path(__file__).with_name("released")
 _PACKAGE = contracts.__name__
 _is_limit = re.compile(r"_?MAX_[A-Z0-9_]+").fullmatch
+# These versions have always had this limit. When they were recorded, a wrapped effect hid it from `_look`.
+_UNRECORDED = dict.fromkeys((("declaration", 4), ("declaration", 5)), "limit MAX_MOVEMENTS_FOLLOWED 1000")
 
 
 def released() -> list[tuple[str, int]]:
@@ -62,14 +65,22 @@ def lines_of(contract: Contract) -> list[str]:
 
 
 def then_and_now(contract: Contract) -> tuple[list[str], list[str]]:
-    """The record of a released version, and the lines that must equal it."""
+    """The record of a released version, and the lines that must equal it, both with their rows in one order."""
     then, now = path_of(contract.name, contract.version).read_text(encoding="utf-8").splitlines(), lines_of(contract)
+    now = [line for line in now if line != _UNRECORDED.get((contract.name, contract.version))]
     if contract.version >= {"escort": 4, "document": 2}.get(contract.name, sys.maxsize):
         # These versions share their code, and reading it cannot tell that a limit stands behind a later one's flag.
         # An inspection under `document` commits its movement with the same code.
         known = {line.split()[1] for line in then if line.startswith("limit ")}
         now = [line for line in now if not line.startswith("limit ") or line.split()[1] in known]
-    return then, now
+    return _with_sorted_rows(then), _with_sorted_rows(now)
+
+
+def _with_sorted_rows(lines: list[str]) -> list[str]:
+    """Sort the rows of each machine. A row is found by its state and event, so its place decides nothing."""
+    paragraphs = "\n".join(lines).split("\n\n")
+    runs = groupby(paragraphs, key=lambda paragraph: paragraph.startswith("row "))
+    return "\n\n".join(each for are_rows, run in runs for each in (sorted(run) if are_rows else run)).splitlines()
 
 
 def _machine(machine: Machine) -> Iterator[str]:
@@ -183,7 +194,7 @@ def table_lines() -> list[str]:
         "genesis_parameters": GENESIS_PARAMETERS,
         "bindable_roles": BINDABLE_ROLES,
         "mass_units": quantities._MILLIGRAMS,
-        "measured_units": sorted(movement_quantities.MEASURED),
+        "measured_units": sorted(timeline.MEASURED),
         "container_tares": container_types._USUAL_G,
         "dry_container_tares": (container_types._DRY_G, container_types._DRY_HIGH_G, container_types._DRY_45_FEET_G),
         "sealable_fields": field_forms.SEALABLE_FIELDS,

@@ -97,7 +97,9 @@ def test_the_console_gives_every_event_of_a_movement_a_purpose():
 
 
 # Contracts decide by their own lists, a lane lists what it signs itself, and the demo only writes.
-NOT_READERS = re.compile(r"/v\d|contracts/(escort/(rules|base)|registry|governance)/|api/bridge/lane/|nodes/demo/")
+NOT_READERS = re.compile(
+    r"/v\d|contracts/(\w+/(rules|history|base|payloads|contract)\b|registry/|governance/)|api/bridge/lane/|nodes/demo/"
+)
 OF_RELEASED_VERSIONS = "it describes only released contract versions, which gain no event"
 TESTED = "a test compares it with the catalogue"
 OF_ONE_PROGRAM = "it lists what one program offers, and classifies nothing"
@@ -114,8 +116,8 @@ OWN_LISTS = {
     "contracts/declaration/listing.py:_ROUTINE": OF_ONE_PROGRAM,
     "contracts/escort/lane_steps.py:LANE_STEPS": "it defines the steps of a lane",
     "contracts/escort/special_cases.py:GENERAL_FORMS": OF_RELEASED_VERSIONS,
-    "contracts/escort/summary/next_steps.py:_NEXT": "it names the next step of each state",
-    "contracts/escort/summary/table.py:DECISIONS": TESTED,
+    "contracts/verdict/next_steps.py:_NEXT": "it names the next step of each state",
+    "contracts/verdict/table.py:DECISIONS": TESTED,
     "contracts/proofs/crossing_history.py:IRREVERSIBLE_EVENTS": OF_RELEASED_VERSIONS,
     "contracts/proofs/crossing_history.py:REPORT_EVENTS": OF_RELEASED_VERSIONS,
     "contracts/proofs/crossing_history.py:_EFFECTS": OF_RELEASED_VERSIONS,

@@ -1,17 +1,18 @@
 """A view shows each optional part of a record that has it."""
 
-from dataclasses import astuple, replace
+from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
 
 from comity._contracts.declaration.views import _content_view, declaration_pending, declaration_view
-from comity._contracts.escort.summary.imports import _of_state
-from comity._contracts.escort.summary.movement import summarise
-from comity._contracts.escort.summary.table import TOPICS, classified
-from comity._contracts.escort.views import _undoable, movement_view
+from comity._contracts.escort.record_parts import Guarantee, OnwardTransit
+from comity._contracts.escort_views.movement import _undoable, movement_view
 from comity._contracts.proofs.assessment.import_status import import_status
+from comity._contracts.verdict.imports import _of_state
+from comity._contracts.verdict.movement import summarise
+from comity._contracts.verdict.table import TOPICS, classified
 from tests.support.harnesses.memory_post import MemoryPost, grams
 from tests.support.lots.lot import Lot
 
@@ -101,9 +102,9 @@ def test_a_movement_shows_its_deadline_position_and_particulars():
     post = MemoryPost()
     record = post.movement(post.trip(post.declare(), "offered"))
     extension = replace(
-        record.extension, guarantee=("G1", 5, "USD"), onward=("UZ", "7"), taken_back=astuple(record.offer)[:5]
+        record.extension, guarantee=Guarantee("G1", 5, "USD"), onward=OnwardTransit("UZ", "7"), taken_back=record.offer
     )
-    view = movement_view(replace(record, deadline_s=9, position=(1, 2, 3, 4), particulars=extension))
+    view = movement_view(replace(record, deadline_s=9, position=(1, 2, 3, 4), stored_extension=extension))
     assert view["legs"]["deadline_ms"] == 9000
     assert view["position"]["speed_mm_s"] == 4
     assert view["guarantee"]["reference"] == "G1"
@@ -118,5 +119,5 @@ def test_a_decision_before_version_4_can_be_undone_while_its_earlier_state_is_ke
 def test_an_unread_vehicle_has_no_attested_tare(lot, monkeypatch):
     record = lot.post.movement(lot.trucks[0])
     summary = summarise(record)._replace(remarks=tuple(classified("unread", next(iter(TOPICS["unread"].values)))))
-    monkeypatch.setattr("comity._contracts.escort.views.summarise", lambda _: summary)
+    monkeypatch.setattr("comity._contracts.escort_views.movement.summarise", lambda _: summary)
     assert movement_view(record)["tare_basis"] == "unattested"

@@ -22,8 +22,8 @@ from comity._api.documents.certificates.translations import join_translations
 from comity._api.documents.certificates.typography import FAINT, INK, make_paragraph
 from comity._api.messages.formatting import translate
 from comity._contracts.declaration.additions import RELEASED_ON_GUARANTEE
-from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.proofs.assessment.result import InOrder
+from comity._contracts.verdict.remark import Remark
 
 _MAX_VALUE_CHARS = 48
 _SYMBOL_WIDTH = 14 * mm
@@ -80,8 +80,8 @@ def _short_text(remark: Remark, language: str) -> str:
 
 
 def verdict_panel(form: Form, languages: Sequence[str], most_remarks: int) -> Table:
-    said = [printed_answers(form.assessment, language) for language in languages]
-    authentic, in_order, current = (_answer(translations) for translations in zip(*said, strict=True))
+    answers_by_language = [printed_answers(form.assessment, language) for language in languages]
+    authentic, in_order, current = (_answer(translations) for translations in zip(*answers_by_language, strict=True))
     parts = [_banner(form, languages)]
     if form.assessment.remarks:
         parts.append(_remarks(form.assessment.remarks, languages, most_remarks))

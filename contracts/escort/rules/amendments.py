@@ -21,8 +21,7 @@ from typing import Any
 
 from comity._contracts.escort import record as states
 from comity._contracts.escort.base.positions import MAX_FORMER_TRUCKS
-from comity._contracts.escort.record import Seal
-from comity._contracts.escort.record_extension import append_bounded
+from comity._contracts.escort.record_parts import PartedGoods, Seal, append_bounded
 from comity._contracts.escort.rules.answers import close_findings, close_unknown_tare, confirm_own_findings
 from comity._contracts.escort.rules.draft import MovementDraft, Terms
 from comity._contracts.escort.rules.kinds import StepKind
@@ -97,7 +96,7 @@ def manifest_of(payload: Terms) -> tuple[bytes, int, int] | None:
     return None if manifest is None else (manifest["sha256"], manifest["lines"], manifest["mass_g"])
 
 
-def _particulars(draft: MovementDraft) -> dict[str, Any]:
+def _amendable_fields(draft: MovementDraft) -> dict[str, Any]:
     """Return everything that an amendment can change, by the names under which it is recorded."""
     mass = draft.timeline.measure(GRAMS)
     return {
@@ -122,7 +121,7 @@ def _particulars(draft: MovementDraft) -> dict[str, Any]:
 
 def restate(draft: MovementDraft, terms: Terms, kept_seals: Sequence[Seal] = ()) -> None:
     """Apply the terms, and record what they changed. A weighing among them is a reading that the sender confirms."""
-    timeline, before = draft.timeline, _particulars(draft)
+    timeline, before = draft.timeline, _amendable_fields(draft)
     new_seals, kept_seals = amended_seals(draft, terms, kept_seals)
     if draft.rules.tracks_parts_of_load:
         amend_parts(draft, terms)
@@ -150,7 +149,7 @@ def restate(draft: MovementDraft, terms: Terms, kept_seals: Sequence[Seal] = ())
         record_reading(draft, with_identity=False)
         confirm_own_findings(draft)
         draft.changes["loaded_mass_g"] = terms.get("mass_g", draft.record.loaded_mass_g)
-    changes = tuple((name, before[name], new) for name, new in _particulars(draft).items() if new != before[name])
+    changes = tuple((name, before[name], new) for name, new in _amendable_fields(draft).items() if new != before[name])
     if changes:
         _record(draft, changes)
         if draft.rules.confirming_changes_record:
@@ -253,8 +252,8 @@ def restate_declarations(draft: MovementDraft, ucrs: Sequence[str], how: str = "
     lots = {lot.ucr: lot._replace(place=place) if lot in leaving else lot for lot in timeline.lots}
     lots.update({ucr: lots.get(ucr, Lot(ucr))._replace(place=ABOARD) for ucr in coming})
     timeline.lots = tuple(lots.values())
-    parted = [each for each in draft.extension.parted if each[0] not in coming]
-    parted += [(lot.ucr, versions[lot.ucr], how, draft.time_ms, lot.mass_g) for lot in leaving]
+    parted = [each for each in draft.extension.parted if each.ucr not in coming]
+    parted += [PartedGoods(lot.ucr, versions[lot.ucr], how, draft.time_ms, lot.mass_g) for lot in leaving]
     draft.amend_extension(parted=tuple(parted), empty=not ucrs)
     now = tuple((ucr, versions.get(ucr) or draft.declaration(ucr).version) for ucr in ucrs)
     draft.plan = replace(draft.plan, declarations=now)

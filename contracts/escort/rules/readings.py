@@ -54,12 +54,7 @@ from comity._contracts.escort.rules.identity import compare_identity, record_poo
 from comity._contracts.escort.rules.invariants import excesses
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.mass import fix_the_estimate, take_amount
-from comity._contracts.escort.rules.quantities import (
-    agrees,
-    declared_amount,
-    differs_from,
-    divided,
-)
+from comity._contracts.escort.rules.quantities import agrees, declared_amount, differs_from, divided
 from comity._contracts.escort.rules.scales import may_vote, outvote, outvote_plates
 from comity._contracts.escort.rules.stale_readings import date_new_findings, keep_newer_findings, weighs_earlier_load
 from comity._contracts.escort.rules.tares import lacks_tare, premature_tares, take_tare, tare_of_weighing
@@ -162,7 +157,7 @@ def compare(draft: MovementDraft, *, with_identity: bool = True, weighs_containe
         fix_the_estimate(draft)
     is_dismissed = _repeats_dismissed_weighing(draft)
     if not is_dismissed:
-        _take_particulars(draft)
+        _adopt_stated_fields(draft)
     is_weighed_now = "mass_g" in payload and not is_dismissed
     if "mass" in draft.passage.get("unread", ()):
         _note_unread_mass(draft)
@@ -206,7 +201,7 @@ def _compare_after_discharge(draft: MovementDraft) -> None:
         open_finding(draft, FindingKind.MASS, expected=expected_g, seen=goods_g)
 
 
-def _take_particulars(draft: MovementDraft) -> None:
+def _adopt_stated_fields(draft: MovementDraft) -> None:
     payload = draft.payload
     if "tare_g" in payload:
         take_tare(draft, payload["tare_g"])

@@ -12,8 +12,9 @@ from dataclasses import replace
 
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.account import CROSSED, apportion, crossed_at_ms, total_g
-from comity._contracts.escort.base.fields import MAX_DECLARATIONS
 from comity._contracts.escort.finding_kinds import FindingKind
+from comity._contracts.escort.payloads.events import MAX_SHARES
+from comity._contracts.escort.payloads.fields import MAX_DECLARATIONS
 from comity._contracts.escort.rules.answers import close_findings
 from comity._contracts.escort.rules.draft import MovementDraft, Terms
 from comity._contracts.escort.rules.findings import open_finding
@@ -31,7 +32,6 @@ from comity._contracts.escort.rules.mass import (
     take_amount,
     take_back_gain,
 )
-from comity._contracts.escort.rules.payloads import MAX_SHARES
 from comity._contracts.escort.rules.quantities import agrees, tolerance_g
 from comity._contracts.escort.timeline import (
     ABOARD,
@@ -222,7 +222,7 @@ def _put_on_plan(draft: MovementDraft) -> None:
     if added:
         draft.plan = replace(draft.plan, declarations=(*planned.items(), *added.items()))
         draft.amend_extension(
-            parted=tuple(each for each in draft.extension.parted if each[0] not in added), empty=False
+            parted=tuple(each for each in draft.extension.parted if each.ucr not in added), empty=False
         )
 
 
@@ -305,7 +305,7 @@ def _restate_shares(draft: MovementDraft, shares: Sequence[Terms]) -> None:
         more_g = stated_g[ucr] - sum(lot.mass_g for lot in timeline.lots if lot.ucr == ucr)
         book_losses(draft, {ucr: min(lost_g, max(0, more_g))}, abroad=False, sign=-1)
     old_g = Counter({lot.ucr: lot.mass_g for lot in draft.carried()})
-    parted = {each[0] for each in draft.extension.parted}
+    parted = {each.ucr for each in draft.extension.parted}
     with restating_the_load(draft):
         timeline.lots = tuple(_shared_lot(lot, stated_g, lot.ucr in parted) for lot in timeline.lots)
     _put_on_plan(draft)

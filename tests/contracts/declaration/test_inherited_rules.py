@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
-from comity._contracts.declaration import consignment, numbers
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration import consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
+from comity._contracts.declaration.history import v2
 from comity._contracts.declaration.record import number_key
-from comity._contracts.declaration.v1 import contract as v1
-from comity._contracts.declaration.v2 import contract as v2
+from comity._contracts.declaration.rules import amendments, number_corrections, numbers
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import context_of, customs_post
-from tests.contracts.escort.summary.records_support import UCR
+from tests.contracts.verdict.records_support import UCR
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import CN, KZ, T
 
@@ -27,7 +27,7 @@ def statement(record, who=KZ, **payload):
 
 
 @pytest.mark.parametrize(
-    "count", [Consignment(under_way=(("A", T),), gone_earlier=(1, T)), Consignment(gone=(("B", T),))]
+    "count", [ExportBalance(under_way=(("A", T),), gone_earlier=(1, T)), ExportBalance(gone=(("B", T),))]
 )
 def test_the_return_of_a_truck_that_never_left_reverts_no_other_exit(count):
     after = consignment.revert_exit(declaration(exits=1, consignment=count), "A", T)
@@ -39,7 +39,7 @@ def test_a_breach_does_not_begin_the_count_of_a_declaration_that_has_none():
 
 
 def test_goods_have_not_all_left_while_a_truck_is_under_way():
-    record = declaration(consignment=Consignment(under_way=(("A", 1),), gone=(("B", 30 * T),)))
+    record = declaration(consignment=ExportBalance(under_way=(("A", 1),), gone=(("B", 30 * T),)))
     assert not consignment.has_fully_exited(record, statement(record).parameters)
 
 
@@ -62,26 +62,25 @@ def test_a_decision_gives_a_number_only_to_a_declaration_without_one():
 
 def test_a_decision_without_a_number_keeps_the_present_one():
     record = declaration(status="registered", amendment=declaration().content)
-    assert v1.refuse_amendment(statement(record, reason="wrong")).number == record.number
+    assert amendments.refuse_amendment(statement(record, reason="wrong")).number == record.number
 
 
 def test_a_former_number_is_freed_without_a_replacement_and_the_present_one_stays():
     ctx = statement(declaration(), CN, wrong=c.make_cn_number(50))
-    assert numbers.replacement_number_is_valid(ctx) is None
-    assert numbers.correct_number(ctx).recognition == declaration().recognition
+    assert number_corrections.replacement_number_is_valid(ctx) is None
+    assert number_corrections.correct_number(ctx).recognition == declaration().recognition
 
 
 def test_a_corrected_number_leads_to_its_declaration():
     ctx = statement(declaration(), wrong=declaration().number, number=c.make_kz_number(50))
-    numbers.correct_number(ctx)
+    number_corrections.correct_number(ctx)
     assert ctx.working.row(number_key("KZ", c.make_kz_number(50))) == (UCR,)
 
 
-@pytest.mark.parametrize("version", [v1, v2])
-def test_a_commitment_to_an_unknown_field_is_refused(version):
+def test_a_commitment_to_an_unknown_field_is_refused():
     content = c.content(commitments=[{"name": "colour", "sha256": bytes(32)}])
-    assert version.private_fields_are_committed(statement(None, content=c.content())) is None
-    assert version.private_fields_are_committed(statement(None, content=content)) is not None
+    assert v2.private_fields_are_committed(statement(None, content=c.content())) is None
+    assert v2.private_fields_are_committed(statement(None, content=content)) is not None
 
 
 def test_a_goods_list_weighs_no_more_than_the_gross_mass():
@@ -99,9 +98,9 @@ def test_goods_items_weigh_no_more_than_the_gross_mass():
     [
         (0, None, {}, Outcome.EXIT_NOT_CONFIRMED),
         (0, None, {"evidence": {"kind": "cmr", "number": "1"}}, None),
-        (1, Consignment(gone=(("A", 30 * T),)), {}, None),
-        (1, Consignment(gone=(("A", T),)), {}, Outcome.GOODS_STILL_TO_COME),
-        (1, Consignment(gone=(("A", T),)), {"rest": "not coming"}, None),
+        (1, ExportBalance(gone=(("A", 30 * T),)), {}, None),
+        (1, ExportBalance(gone=(("A", T),)), {}, Outcome.GOODS_STILL_TO_COME),
+        (1, ExportBalance(gone=(("A", T),)), {"rest": "not coming"}, None),
     ],
 )
 def test_version_2_clears_goods_that_have_all_left_or_whose_rest_stays(exits, count, payload, refusal):

@@ -4,10 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort import reservations
 from comity._contracts.escort.record import container_key
+from comity._contracts.escort.record_parts import Custody, PartedGoods, UnloadingDifference
 from comity._contracts.escort.reservations import FREE, GONE, UNDER_WAY
 from comity._contracts.kernel.machine import ContractBug
 from comity._contracts.kernel.parameters import read_parameters
@@ -21,12 +22,12 @@ from tests.contracts.escort.rules.drafts_support import (
     lot,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, UCR, movement
+from tests.contracts.verdict.records_support import NOW, OTHER_UCR, UCR, movement
 from tests.support.harnesses.memory_post import MACHINES, T
 
 BOTH = ((UCR, 1), (SECOND_UCR, 1))
 SHARES = ((UCR, 20 * T), (SECOND_UCR, 10 * T))
-ALL_MISSING = ((UCR, MACHINES, 0, True),)
+ALL_MISSING = (UnloadingDifference(UCR, MACHINES, 0, True),)
 
 
 def truck(state, *, abroad=False, mass_g=30 * T, came_from=None, plan=None, **extension):
@@ -59,7 +60,7 @@ def after(*records, working=None):
 def tonnes(working, ucr=UCR):
     """Return a declaration's loads that are under way, and those that have left."""
     declaration = load_declaration(working, ucr)
-    count = declaration.consignment or Consignment()
+    count = declaration.consignment or ExportBalance()
     assert (declaration.movements_open, declaration.exits) == (len(count.under_way), len(count.gone))
     return [mass_g // T for _, mass_g in count.under_way], [mass_g // T for _, mass_g in count.gone]
 
@@ -142,7 +143,7 @@ def test_a_load_fills_its_declarations_in_order_unless_it_matches_what_remains(g
         ("started", {"tare_g": 5 * T}, ([25], [])),
         ("started", {"shares": SHARES[:1]}, ([20], [])),
         ("started", {"found": ALL_MISSING}, ([], [])),
-        ("started", {"found": ((UCR, MACHINES, T, False),)}, ([30], [])),
+        ("started", {"found": (UnloadingDifference(UCR, MACHINES, T, False),)}, ([30], [])),
         ("discharged", {"abroad": True, "mass_g": None}, ([], [30])),
     ],
 )
@@ -202,11 +203,11 @@ def test_a_replaced_declaration_is_freed():
         ("taken off", NOW, {}, FREE),
         ("taken off", 1, {"abroad": True}, FREE),
         ("taken off", NOW, {"abroad": True}, GONE),
-        ("unloaded", NOW, {"handed_over": ("cn-gacc", "carrier", NOW, b"")}, GONE),
+        ("unloaded", NOW, {"handed_over": Custody("cn-gacc", "carrier", NOW, b"")}, GONE),
     ],
 )
 def test_goods_that_left_the_truck_stay_on_the_side_that_had_custody(how, at_ms, changes, status):
-    parted = ((SECOND_UCR, 1, how, at_ms, T), (OTHER_UCR, 1, "unloaded", NOW, T))
+    parted = (PartedGoods(SECOND_UCR, 1, how, at_ms, T), PartedGoods(OTHER_UCR, 1, "unloaded", NOW, T))
     assert (SECOND_UCR, status, T) in reservations.counted_goods(truck("held", parted=parted, **changes))
 
 

@@ -7,13 +7,13 @@ import pytest
 
 from comity._api.messages import catalogue
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.document.v1.payloads import FINDING_CODES
+from comity._contracts.document.payloads import FINDING_CODES
 from comity._contracts.escort import account, record, timeline
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.rules import amendments
-from comity._contracts.escort.summary.table import DECISIONS, FLAGS, TOPICS, classified
 from comity._contracts.official_documents import record as documents
 from comity._contracts.proofs.assessment.result import Assessment
+from comity._contracts.verdict.table import DECISIONS, FLAGS, TOPICS, classified
 from tests.support.harnesses.memory_post import KZ, WHY, MemoryPost
 
 # What each of these decided is in the record, or is no bad news. All other events are in `DECISIONS`, where
@@ -55,10 +55,10 @@ def constants(module, first):
 
 
 def amended_particulars():
-    post, names, particulars = MemoryPost(5), set(), amendments._particulars
+    post, names, particulars = MemoryPost(5), set(), amendments._amendable_fields
     mrn = post.trip(post.declare(), "started")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(amendments, "_particulars", lambda draft: names.update(found := particulars(draft)) or found)
+        patch.setattr(amendments, "_amendable_fields", lambda draft: names.update(found := particulars(draft)) or found)
         post.do("amend", KZ, mrn, {"vehicle": "fleet/B", **WHY})
     assert names
     return names

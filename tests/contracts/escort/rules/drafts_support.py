@@ -4,14 +4,14 @@ from dataclasses import replace
 from functools import cache
 
 from comity._contracts.declaration.record import declaration_key
+from comity._contracts.escort import versions
 from comity._contracts.escort.record import movement_key
-from comity._contracts.escort.rules import versions
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.timeline import Lot, Removal
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts.escort.summary.records_support import AFTER, UCR, finding, movement
+from tests.contracts.verdict.records_support import AFTER, UCR, finding, movement
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import attest, declare_weather, lane
 from tests.support.contracts.today import NEWEST_ESCORT

@@ -26,9 +26,9 @@ from comity._consensus.errors import DropReason
 from comity._ledger.store.interface import MemoryStore, StoreUnavailable
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.ordering import raft_ordering
-from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore, membership_change_count
 from comity._nodes.validator.transport import codec as wire
+from tests.support.nodes.builders import make_ordering
 
 VOTERS = Membership(Configuration({"a": "kz", "b": "cn"}))
 ENTRIES = [Entry(1, index, EntryType.NORMAL, b"data") for index in range(1, 5)]
@@ -36,7 +36,7 @@ ENTRIES = [Entry(1, index, EntryType.NORMAL, b"data") for index in range(1, 5)]
 
 @pytest.fixture
 def parts():
-    parts = Mock(promise=lambda: b"ceiling", clock=Mock(monotonic_s=float, now_ms=int))
+    parts = Mock(watermark=lambda: b"ceiling", clock=Mock(monotonic_s=float, now_ms=int))
     parts.roster.record.return_value = False
     return parts
 
@@ -53,11 +53,13 @@ def driver(parts, store, monkeypatch):
     parts.core.status.return_value = Mock(membership=VOTERS, term=1)
     monkeypatch.setattr(raft_ordering, "RawNode", lambda *_: parts.core)
     monkeypatch.setattr(raft_ordering, "EntrySource", lambda *_: parts.source)
-    names = ["send", "metrics", "clock", "disk", "promise", "roster"]
+    names = ["send", "metrics", "clock", "disk", "watermark", "roster"]
     names += ["on_appended", "on_leadership", "on_behind", "on_refused", "on_membership"]
     with ThreadPoolExecutor(1) as thread:
         parts.disk.submit.side_effect = thread.submit
-        yield RaftOrdering(Config(id="a", seed=1), store, tick_ms=100, **{name: getattr(parts, name) for name in names})
+        yield make_ordering(
+            Config(id="a", seed=1), store, tick_ms=100, **{name: getattr(parts, name) for name in names}
+        )
 
 
 async def handle(driver, **ready):
@@ -77,7 +79,7 @@ async def indexes_after(driver, index):
 async def test_new_entries_are_stored_with_the_signing_ceiling_and_announced(driver, parts, store):
     entries = [Entry(1, 5), Entry(1, 6, EntryType.CONFIGURATION)]
     await handle(driver, entries=entries, must_sync=True)
-    assert store.promise == b"ceiling"
+    assert store.watermark == b"ceiling"
     parts.roster.appended.assert_called_once_with(entries)
     parts.on_appended.assert_called_once_with(entries[:1])
 

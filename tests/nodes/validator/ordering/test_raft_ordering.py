@@ -32,9 +32,9 @@ from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering import raft_ordering as ordering_module
 from comity._nodes.validator.ordering.blocks import block_proposer, block_time_ms, encode_block
 from comity._nodes.validator.ordering.interface import NotLeading
-from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, CountingDisk, OrderingGroup, group, taken
+from tests.support.nodes.builders import make_ordering
 from tests.support.waiting import PATIENCE_S, until
 
 ALONE = Membership(Configuration({"a-1": "a"}))
@@ -200,7 +200,7 @@ async def test_a_leader_whose_clock_is_ahead_leaves_nothing_that_blocks_the_othe
         name = next(name for name, node in made.nodes.items() if node is leader)
         others = [other for other in names if other != name]
         for other in others:
-            leader._peer_clocks.heard(other, CLOCK.time_ms)
+            leader._peer_clocks.received(other, CLOCK.time_ms)
         made.cut.add(others[0])
         before = leader.last_index
         with pytest.raises(NotLeading, match=f"s ahead of those of {', '.join(others)}"):
@@ -217,7 +217,7 @@ async def test_one_slow_clock_blocks_nobody() -> None:
         leader = await made.leader()
         name = next(name for name, node in made.nodes.items() if node is leader)
         slow = next(other for other in made.nodes if other != name)
-        leader._peer_clocks.heard(slow, CLOCK.time_ms - 3_600_000)
+        leader._peer_clocks.received(slow, CLOCK.time_ms - 3_600_000)
         assert leader.refusers(CLOCK.time_ms) == [slow]
         block = encode_block(name, CLOCK.time_ms, [b"s"])
         leader.submit(block)
@@ -274,7 +274,7 @@ async def test_entries_after_a_hung_write_do_not_count_as_the_leaders_offence() 
     roster: Any = SimpleNamespace(
         offered=offered, appended=lambda _: False, in_force=lambda _: None, record=lambda _: False
     )
-    node = RaftOrdering(
+    node = make_ordering(
         Config(id="a-1", seed=1),
         RaftStore(CountingDisk(), node="a-1", network=bytes(32), membership=PAIR),
         tick_ms=1000,

@@ -16,9 +16,10 @@ from comity._api.gateway.models.records import (
 )
 from comity._api.gateway.routes.records import work
 from comity._api.protocol.problems import type_of
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration.record import Goods, Recognition
-from comity._contracts.declaration.v1.contract import DECLARATION
-from comity._contracts.escort.record import DISPUTED, HELD, IncidentReport
+from comity._contracts.escort.record import DISPUTED, HELD
+from comity._contracts.escort.record_parts import IncidentReport
 from comity._contracts.execute import contract_key
 from comity._contracts.queries.lists import ALL, MOVEMENTS, list_query
 from comity._ledger.cbor import encode
@@ -147,7 +148,7 @@ async def test_lists_that_are_being_built_are_reported_as_incomplete(running: Se
 
 
 def test_the_filter_values_match_the_contracts_states() -> None:
-    status, recognition = DECLARATION.machines
+    status, recognition = CONTRACTS["declaration", 1].machines
     assert set(get_args(work.Status)) == set(status.states)
     assert set(get_args(work.RecognitionState)) == set(recognition.states)
 

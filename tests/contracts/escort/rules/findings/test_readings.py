@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.escort.additions import Clearance
-from comity._contracts.escort.rules import payloads, quantities, readings, reports
+from comity._contracts.escort.payloads import events as payloads
+from comity._contracts.escort.rules import quantities, readings, reports
 from comity._contracts.escort.rules.findings import STATED_TARE
 from comity._contracts.escort.timeline import Measure
 from comity._contracts.kernel.identifiers import IdentifierError
@@ -27,7 +28,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_findings,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import ABROAD, NOW, STATEMENT, UCR, finding, movement, reading
+from tests.contracts.verdict.records_support import ABROAD, NOW, STATEMENT, UCR, finding, movement, reading
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, T1, T2, MemoryPost, T
 

@@ -4,13 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from comity._contracts.escort import versions
 from comity._contracts.escort.base.guards import may_act_on_route
-from comity._contracts.escort.rules import endings, guards, versions
+from comity._contracts.escort.rules import endings, guards
 from comity._contracts.escort.timeline import Undo
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import SECOND_UCR, context_of, with_plan
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     ABROAD,
     HOME,
     NOW,

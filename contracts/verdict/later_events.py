@@ -1,0 +1,106 @@
+"""Judges a truck by the records that it shares with others, which go on changing after it has crossed.
+
+`judge_later_events` is the entrance. It needs no activation, so it also applies to earlier files.
+`api/verify/later_events.js` does the same.
+
+## Later events
+
+Adverse facts can emerge after a truck has crossed: a laboratory finds a pest, or a permit is withdrawn. The table shows
+how such an event changes the verdict of each truck that used the document or the declaration. A *notice* is a remark
+that leaves the verdict as it is.
+
+| event | is the truck in order? |
+| --- | --- |
+| A document expires. | no change, for better or worse |
+| A document for its goods is suspended, withdrawn or refused, or gets a note with `findings`. | no |
+| The same happens to the approval of a producer, declarant or carrier. | a notice |
+| A result is awaited on a document for its goods. | not yet |
+| The declaration's recognition is suspended. | a notice in a lot, and otherwise no |
+| That recognition is withdrawn, or a later version is refused. | no; while a further version is undecided, not yet |
+| A version declares less than has left. | no, until it is corrected |
+| The declaration gets a note with `findings`. | no, so note one truck's results on its movement |
+
+An adverse fact about a document can be resolved. If an authority has noted `findings` on it, a later `satisfactory`
+note of the same authority resolves them. If the document has expired meanwhile, that note also resolves the authority's
+suspension of it, but never a withdrawal.
+
+Replacing a document does not by itself resolve adverse facts. The decisions on the old one apply until a replacement
+for the same goods is recognised. Findings that were noted on a movement or a declaration remain, even if a second test
+is satisfactory, unless two officers [retract the note](docs/reference/corrections.md#retracting-a-note).
+
+A record keeps 64 notes. Once it is full, an adverse note may have been dropped, so its trucks get the verdict
+`not_shown`. Movements, declarations and documents avoid that by
+[dropping harmless ones](docs/reference/declarations.md#many-notes).
+A movement keeps each `reference` that has a `sha256`, such as the note of a lifted hold or of a recall.
+
+A truck also gets `not_shown` if a firm's approval is stopped, and has changed so often that its record no longer shows
+its state at the crossing.
+
+A firm that may see only some of a truck's documents gets a certificate without the list of all that the truck used. If
+one of the included documents has an adverse fact, the verifier looks for the truck in that document's own record, and
+applies the fact if it is there. That record keeps only its latest 64 finished trucks, so an earlier truck gets a
+warning and the verdict `not_shown`. The same happens if the stopped document has a replacement that the file lacks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import replace
+
+from comity._contracts.declaration.export_trucks import is_lot, shipped_g
+from comity._contracts.declaration.note_retraction import EXCESS_NOTE
+from comity._contracts.declaration.record import CLEARED, INVALIDATED, SUSPENDED, Declaration
+from comity._contracts.escort.account import Entry
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.kernel.notes import Note
+from comity._contracts.verdict import remarks
+from comity._contracts.verdict.documents import of_documents
+from comity._contracts.verdict.imports import of_imports
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.table import classified
+
+
+def judge_later_events(
+    record: Movement,
+    account: list[Entry],
+    crossed_ms: int | None,
+    declarations: Iterable[Declaration],
+    documents: Mapping[str, bytes | None] | None,
+) -> Iterator[Remark]:
+    """Yield what a movement's declarations, their imports and its documents now hold against it."""
+    predecessors = timeline_of(record).supplement.additions.predecessors
+    for declaration in declarations:
+        yield from of_declaration(declaration, record.plan.mrn, crossed_ms, predecessors)
+        yield from remarks.of_excess(account, declaration)
+        yield from remarks.of_suspension(timeline_of(record), declaration)
+    if documents is not None:
+        yield from of_documents(record, documents, crossed_ms)
+
+
+def of_declaration(
+    record: Declaration, mrn: str | None = None, crossed_ms: int | None = None, predecessors: Collection[int] = ()
+) -> Iterator[Remark]:
+    """Yield the remarks on a declaration for one truck, or for all if `mrn` is None."""
+    yield from classified("declaration", record.status, record.ucr)
+    recognition = record.recognition
+    is_later = crossed_ms is not None and recognition.since_ms > crossed_ms
+    is_for_the_rest = recognition.state == SUSPENDED and is_later and is_lot(record)
+    yield from classified("later_recognition" if is_for_the_rest else "recognition", recognition.state, record.ucr)
+    # A clearance overtakes the request, because nothing can answer it any more.
+    if record.invalidation_reason and record.status not in (INVALIDATED, CLEARED):
+        yield from classified("request", "invalidation", record.ucr)
+    if record.amendment is not None:
+        yield from classified("request", "amendment", record.ucr)
+    yield from of_imports(record, mrn, predecessors)
+    for note in record.notes:
+        yield from (replace(each, resolved=_is_outdated(record, note)) for each in remarks.of_note(note, record.ucr))
+    yield from remarks.of_dropped_notes(record.notes, record.ucr)
+
+
+def _is_outdated(record: Declaration, note: Note) -> bool:
+    """Return whether a note is the contract's own, on an excess that has ended. Each version gets its own note."""
+    found = EXCESS_NOTE.fullmatch(note.text)
+    if found is None or note.status:
+        return False
+    return int(found[1]) < record.version or shipped_g(record) <= record.content.gross_mass_g
