@@ -198,24 +198,30 @@ def signed_statement(
 
     if client is not None:
         require_contract_versions(client, kind)
-    sub = ledger_subject(kind, sub)
     try:
-        validate_signable(kind, sub, {str(name): value for name, value in payload.items()})
-        return sign_statement(
-            PrivateKey.generate() if is_dry_run() else key,  # a dry run must not create a valid signature
-            kind=kind,
-            iss=iss,
-            sub=sub,
-            iat_s=_signing_time_s(),
-            cti=secrets.token_bytes(CTI_BYTES),
-            payload=payload,
-            genesis_sha256=command_ledger(client),
-        )
+        validate_signable(kind, ledger_subject(kind, sub), {str(name): value for name, value in payload.items()})
+        return sign_for(command_ledger(client), key, iss, kind, sub, payload)
     except PayloadError as error:
         where = field_location(source, error.path) if error.path != "sub" else ""
         stop(f"{where}{error} ({error.outcome.fact}); {_advice_on_payload(error, kind, payload)}", EXIT_USAGE)
     except LedgerError as error:
         stop(str(error), EXIT_USAGE)
+
+
+def sign_for(ledger: bytes | None, key: PrivateKey, iss: str, kind: str, sub: str, payload: Any) -> Statement:
+    """Sign for the ledger that `command_ledger` has returned. Every command signs here. Raises LedgerError."""
+    from comity._contracts.equipment.subjects import ledger_subject
+
+    return sign_statement(
+        PrivateKey.generate() if is_dry_run() else key,  # a dry run must not create a valid signature
+        kind=kind,
+        iss=iss,
+        sub=ledger_subject(kind, sub),
+        iat_s=_signing_time_s(),
+        cti=secrets.token_bytes(CTI_BYTES),
+        payload=payload,
+        genesis_sha256=ledger,
+    )
 
 
 def _signing_time_s() -> int:

@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-import secrets
-import time
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from comity._contracts.equipment.subjects import ledger_subject
 from comity._ledger.algorithms import PrivateKey
-from comity._ledger.statement import CTI_BYTES, sign_statement
-from comity._nodes.cli.connection import command_ledger, rejection_advice, require_contract_versions
+from comity._nodes.cli.connection import command_ledger, rejection_advice, require_contract_versions, sign_for
 from comity._nodes.cli.dry_run import is_dry_run
 
 if TYPE_CHECKING:
@@ -47,19 +43,7 @@ def sign_and_send(
         require_contract_versions(client, kind)
     for start in range(0, len(statements), _BATCH):
         ledger = command_ledger(client)
-        raws = [
-            sign_statement(
-                key,
-                kind=kind,
-                iss=signer,
-                sub=ledger_subject(kind, subject),
-                iat_s=int(time.time()),
-                cti=secrets.token_bytes(CTI_BYTES),
-                payload=payload,
-                genesis_sha256=ledger,
-            ).raw
-            for kind, subject, payload in statements[start : start + _BATCH]
-        ]
+        raws = [sign_for(ledger, key, signer, *each).raw for each in statements[start : start + _BATCH]]
         for answer in send_all(client, raws):
             if isinstance(answer, ProblemError):
                 state = "unavailable" if isinstance(answer, Unavailable | Overloaded) else "failed"

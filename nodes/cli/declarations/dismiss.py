@@ -15,6 +15,7 @@ from comity._nodes.cli.connection import (
     gateway_option,
     open_client,
     require_contract_versions,
+    sign_for,
     signing_as,
 )
 from comity._nodes.cli.keys import private_key
@@ -77,27 +78,14 @@ def _submit(
     client: Client, key: PrivateKey, officer: str, decisions: list[_Decision], reason: str
 ) -> dict[_Decision, Any]:
     """Sign and send the decisions in batches. Return the problem of each one that failed."""
-    import secrets
-    import time
-
     from comity._api.client.http import ProblemError
-    from comity._ledger.statement import CTI_BYTES, sign_statement
 
     ledger = command_ledger(client) if decisions else None
     failures: dict[_Decision, Any] = {}
     for first in range(0, len(decisions), _BATCH_STATEMENTS):
         batch = decisions[first : first + _BATCH_STATEMENTS]
         statements = [
-            sign_statement(
-                key,
-                kind=f"declaration.{event}",
-                iss=officer,
-                sub=ucr,
-                iat_s=int(time.time()),
-                cti=secrets.token_bytes(CTI_BYTES),
-                payload=_payload(event, reason) | dict(subject),
-                genesis_sha256=ledger,
-            ).raw
+            sign_for(ledger, key, officer, f"declaration.{event}", ucr, _payload(event, reason) | dict(subject)).raw
             for ucr, event, subject in batch
         ]
         results = send_all(client, statements)

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import datetime
-import secrets
 import sys
-import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
@@ -15,8 +13,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._ledger.errors import Misuse
-from comity._ledger.statement import CTI_BYTES, Statement, sign_statement
-from comity._nodes.cli.connection import command_ledger
+from comity._ledger.statement import Statement
+from comity._nodes.cli.connection import command_ledger, sign_for
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
@@ -56,16 +54,7 @@ def _signing(session: Session) -> Iterator[RecallSigner]:
     ledger = cache(lambda: command_ledger(session.client))
 
     def sign(kind: str, subject: str, payload: Any) -> Statement:
-        return sign_statement(
-            key,
-            kind=kind,
-            iss=session.participant,
-            sub=subject,
-            iat_s=int(time.time()),
-            cti=secrets.token_bytes(CTI_BYTES),
-            payload=payload,
-            genesis_sha256=ledger(),
-        )
+        return sign_for(ledger(), key, session.participant, kind, subject, payload)
 
     try:
         yield RecallSigner(session.client, sign)
