@@ -333,6 +333,9 @@ class AsyncOperations:
     async def _truck_holds(self, query: Mapping[str, object]) -> dict[str, Any]:
         return await self._run(self._driver.queried("/v1/lanes/holds", query))
 
+    async def _review_holds(self, unreviewed_ms: int) -> None:
+        await self._run(self._driver._post_empty(f"/v1/lanes/holds/review?unreviewed_ms={unreviewed_ms}"))
+
     async def _report_lane(self, status: dict[str, Any]) -> dict[str, Any]:
         return await self._run(self._driver._put("/v1/lanes/status", "application/json", json.dumps(status).encode()))
 

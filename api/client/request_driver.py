@@ -216,6 +216,9 @@ class RequestDriver:
         request = exchange.Request(method, path, {"content-type": media_type}, content, True)
         return exchange.json_of((yield from exchange.exchange(request, self.retry, self._rng)))
 
+    def _post_empty(self, path: str) -> Conversation[exchange.Reply]:
+        return exchange.exchange(exchange.Request("POST", path, {}, b"", True), self.retry, self._rng)
+
     def _post_once(self, path: str, document: bytes, key: str) -> Conversation[dict[str, Any]]:
         """Post JSON under a key, by which the gateway knows our own repetitions and those of a proxy."""
         request = exchange.Request(

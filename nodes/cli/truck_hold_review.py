@@ -10,7 +10,6 @@ import click
 
 from comity._api.protocol.lanes import MAX_REASON_CHARS
 from comity._contracts.kernel.note_roles import lifting_note
-from comity._contracts.queries.reliance import is_settled_row
 from comity._nodes.cli.text import local_time, printable_line
 
 if TYPE_CHECKING:
@@ -20,6 +19,10 @@ if TYPE_CHECKING:
 Row = Mapping[str, Any]
 NO_REASON = "no reason was given"
 INCOMPLETE = "the ledger has not answered in full, so trips and unsigned notes may be missing from the list of holds"
+NOT_CURRENT = "the gateway is still reading the log, so it may lack signed holds: try again later"
+_UNREVIEWED = "holds were restored from the ledger: check them with `comity movement holds --reviewed`"
+_REVIEW_ADVICE = "lift those that had been lifted, and place the lost unsigned holds again"
+_RECALL_STATES = {"settled": "its crossing is settled", "unsettled": "its crossing is NOT settled"}
 NO_LIST = "only this gateway's own officers can list its holds"
 ALARM_VERDICTS = "--verdict misread dismisses an alarm, and --verdict confirmed holds its truck"
 _SIGN_LATER = "sign it with `comity movement holds --sign-notes`"
@@ -47,6 +50,8 @@ def _decisions(holds: Iterable[Row], alarm_state: str | None = None) -> dict[str
     for hold in holds:
         recall = f"recall of {hold['signer'] or 'a signer'}" if hold.get("kind") == "recall" else ""
         why = ": ".join(filter(None, (hold["alarm"] and alarm, recall, hold["reason"]))) or NO_REASON
+        marks = (_RECALL_STATES.get(hold.get("recall_state") or ""), hold.get("restored") and "restored")
+        why += "".join(f" [{mark}]" for mark in marks if mark)
         groups.setdefault((why, hold["by"]), []).append(hold)
     return {f"{why} ({by}, {local_time(group[0]['since_ms'])})": group for (why, by), group in groups.items()}
 
@@ -82,7 +87,7 @@ def lift_advice(client: Client, text: str) -> str:
         name = next(iter(truck["names"]), "PLATE")
         command = f"movement resume {truck['movement']}" if truck["movement"] else f"bridge lift {name} --gateway URL"
         lines.append(printable_line(f"{held_text(truck)}; lift it with `comity {command}`"))
-    return "\n".join([*lines, *stop_lines(listed)])
+    return "\n".join([*lines, *stop_lines(listed), *_doubts(listed)])
 
 
 def _open_alarm_lines(trucks: Iterable[Row]) -> Iterator[str]:
@@ -98,9 +103,14 @@ def _unrecorded_text(task: Row) -> str:
     return printable_line(f"{task['movement']}: {lift}, and the ledger has no note of it")
 
 
+def _doubts(answer: Row) -> list[str]:
+    """Say what a list or a preview may lack."""
+    return [] if answer["complete"] else [INCOMPLETE if answer["current"] else NOT_CURRENT]
+
+
 def task_lines(listed: Row) -> list[str]:
     lines = [f"{_unrecorded_text(task)}: {_SIGN_LATER}" for task in listed["unrecorded"]]
-    return lines if listed["complete"] else [*lines, INCOMPLETE]
+    return [*lines, *([] if listed["unreviewed_ms"] is None else [_UNREVIEWED]), *_doubts(listed)]
 
 
 def hold_warnings(client: Client, text: str = "") -> list[str]:
@@ -134,61 +144,67 @@ def reviewed_reason(lines: Iterable[str], reason: str) -> str:
     return reason
 
 
-def _narrowed(trucks: Sequence[Row], holds: Iterable[Row]) -> list[Row]:
-    ids = {hold["id"] for hold in holds}
-    narrowed = [{**truck, "holds": [hold for hold in truck["holds"] if hold["id"] in ids]} for truck in trucks]
-    return [truck for truck in narrowed if truck["holds"]]
+def fetch_preview(client: Client, ids: Iterable[str] = (), mrn: str = "") -> Row:
+    """Return what lifting some holds, or all those on a trip, would do."""
+    return client._query("/v1/lanes/holds/lift", {"holds": ",".join(ids) or None, "movement": mrn or None})
 
 
-def trucks_freed_with(trucks: Sequence[Row], mrn: str) -> list[Row]:
-    """Return every truck that the holds of a trip stop, with only those holds. A vehicle's hold may stop two trips."""
-    return _narrowed(trucks, (hold for truck in trucks if truck["movement"] == mrn for hold in truck["holds"]))
+def holds_in(answer: Row) -> list[Row]:
+    return [*{hold["id"]: hold for truck in answer["trucks"] for hold in truck["holds"]}.values()]
 
 
-def _is_recalled(client: Client, recall: str, mrn: str) -> bool:
-    """A hold is placed before its crossing's note, so an open recall counts even without that note."""
-    from comity._api.client.errors import NotFound
-
-    try:
-        page = client._query(f"/v1/recalls/{recall}", {"among": mrn})
-    except NotFound:  # in a hold that release 0.12.0 stored, any reason could cite a recall
-        return False
-    row = next(iter(page["crossings"]), None)
-    return bool(page["open"] or row) and not is_settled_row(row)
-
-
-def liftable_here(client: Client, trucks: Sequence[Row], mrn: str) -> list[Row]:
-    """A script cannot choose, and may only repeat a `resume`. So it leaves the holds of a trip's unsettled recalls."""
-    holds = [hold for truck in trucks for hold in truck["holds"]]
-    recalls = () if _is_interactive() else {hold["recall"] for hold in holds if hold.get("recall")}
-    unsettled = {recall for recall in recalls if _is_recalled(client, recall, mrn)}
-    return _narrowed(trucks, (hold for hold in holds if hold.get("recall") not in unsettled))
+def preview_lines(preview: Row) -> Iterator[str]:
+    for truck in preview["trucks"]:
+        yield held_text(truck)
+        if truck["staying"]:
+            yield f"  it stays held for: {placements_text({'holds': truck['staying']})}"
+    yield from _open_alarm_lines(preview["trucks"])
+    if any(truck["needs_note"] for truck in preview["trucks"]):
+        yield "you also sign a note of the lift, which does not have your reason"
+    yield from (f"warning: {line}" for line in _doubts(preview))
 
 
-def _chosen(holds: list[Row]) -> list[Row]:
-    """If several decisions hold a truck, ask a person which to lift. A script lifts them all, as it always has."""
-    decisions = _decisions(holds)
-    if len(decisions) == 1 or not _is_interactive():
-        return holds
-    chosen = [text for text in decisions if click.confirm(printable_line(f"Include {text}?"), err=True)]
-    if not chosen:
+def offered_holds(preview: Row) -> tuple[list[Row], list[Row]]:
+    """Return the holds that the caller may choose, and those that the gateway lifts only on a person's word."""
+    holds = holds_in(preview)
+    left = [hold for hold in holds if hold["recall_state"] == "unsettled" and not _is_interactive()]
+    return [hold for hold in holds if hold not in left], left
+
+
+def chosen_ids(holds: Sequence[Row]) -> list[str]:
+    """If the gateway offers several choices, ask a person which to lift. A script lifts them all."""
+    choices = [[hold for hold in holds if hold["choice"] == each] for each in dict.fromkeys(h["choice"] for h in holds)]
+    if len(choices) > 1 and _is_interactive():
+        questions = (printable_line(f"Include {placements_text({'holds': choice})}?") for choice in choices)
+        choices = [each for each, text in zip(choices, questions, strict=True) if click.confirm(text, err=True)]
+    if not choices:
         raise click.Abort
-    return [hold for text in chosen for hold in decisions[text]]
+    return [hold["id"] for choice in choices for hold in choice]
 
 
-def lift_after_review(session: Session, trucks: Sequence[Row], reason: str) -> None:
+def chosen_instead_of_resuming(client: Client, mrn: str) -> list[str]:
+    """Let a person lift holds on a trip that the ledger holds too, and leave the trip as it is."""
+    holds = holds_in(fetch_preview(client, mrn=mrn)) if _is_interactive() else []
+    others = [hold for hold in holds if not hold["needs_resume"]]
+    question = f"Instead of resuming, lift only holds that are not on the ledger: {placements_text({'holds': others})}?"
+    return chosen_ids(others) if others and click.confirm(printable_line(question), err=True) else []
+
+
+def lift_after_review(session: Session, ids: Sequence[str], reason: str) -> None:
     """Lift exactly the holds that are shown, and sign the note for each trip that an alarm had held."""
     from comity._api.client.exchange import ClientError
 
-    holds = _chosen([hold for truck in trucks for hold in truck["holds"]])
-    trucks = _narrowed(trucks, holds)
-    has_alarm = any(hold["alarm"] for hold in holds)
-    lines = [*map(held_text, trucks), *_open_alarm_lines(trucks)]
-    if has_alarm and any(truck["movement"] for truck in trucks):
-        lines.append("you also sign a note of the lift, which does not have your reason")
-    ids = sorted({hold["id"] for hold in holds})
-    session.client._order_lane({"order": "release", "holds": ids, "reason": reviewed_reason(lines, reason)})
-    if not has_alarm:
+    preview = fetch_preview(session.client, ids)
+    holds = holds_in(preview)
+    order: dict[str, Any] = {
+        "order": "release",
+        "holds": sorted(ids),
+        "reason": reviewed_reason(preview_lines(preview), reason),
+    }
+    if _is_interactive() and any(hold["recall_state"] == "unsettled" for hold in holds):
+        order["unsettled"] = click.confirm("Its recall has no result for it yet. Lift anyway?", abort=True, err=True)
+    session.client._order_lane(order)
+    if not any(hold["alarm"] for hold in holds):
         return
     try:
         listed = session.client._truck_holds({})
@@ -200,6 +216,20 @@ def lift_after_review(session: Session, trucks: Sequence[Row], reason: str) -> N
         failure = str(error)
     if failure:
         click.echo(f"warning: the hold is lifted, but its note is not recorded ({failure}): {_SIGN_LATER}", err=True)
+
+
+def record_review(client: Client, listed: Row) -> None:
+    """Say that the officer has checked the restored holds of this list."""
+    if listed["unreviewed_ms"] is None:
+        click.echo("no restored hold awaits a review", err=True)
+        return
+    for truck in listed["trucks"]:
+        if any(hold["restored"] for hold in truck["holds"]):
+            click.echo(held_text(truck), err=True)
+    if _is_interactive():
+        click.confirm(f"You must {_REVIEW_ADVICE}. Have you done that?", abort=True, err=True)
+    client._review_holds(listed["unreviewed_ms"])
+    click.echo("the restored holds are reviewed, and stay in force", err=True)
 
 
 def sign_notes(session: Session, tasks: Iterable[Row]) -> None:

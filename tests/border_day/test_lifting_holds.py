@@ -97,10 +97,10 @@ def test_only_this_sides_officers_see_the_list_and_the_reasons(site, mrn, who):
 
 def test_a_person_at_a_terminal_reviews_the_hold_gives_a_reason_and_signs_the_note(site, mrn, monkeypatch):
     monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
-    declined = movement(site, "resume", mrn, input="y\ny\nSource removed\nn\n", status=1)
+    declined = movement(site, "resume", mrn, input="Source removed\nn\n", status=1)
     assert "Cs-137" in declined.stderr
     assert site.gateway.is_held(mrn)
-    movement(site, "resume", mrn, input="y\ny\n \nSource removed\ny\n")
+    movement(site, "resume", mrn, input=" \nSource removed\ny\n")
     (lift,) = listed(site)["lifted"]
     (note,) = site.ledger.view(mrn)["notes"]
     assert lift["by"] == KZ
@@ -320,9 +320,76 @@ def test_a_script_lifts_a_recalls_hold_only_once_its_crossing_is_settled(site):
 def test_a_person_chooses_which_holds_to_lift(site, mrn, monkeypatch):
     monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
     site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "reason": "Tip-off"})
-    result = movement(site, "resume", mrn, input="n\nn\ny\nSearched\ny\n", status=1)
+    result = movement(site, "resume", mrn, input="n\ny\nSearched\ny\n", status=1)
     assert "still has another hold" in result.stderr
     assert {hold["kind"] for hold in listed(site)["trucks"][0]["holds"]} == {"alarm"}
+
+
+def held_for_recall(site):
+    """Return a trip that an open recall holds, and the note that would clear it."""
+    mrn = trip(site.ledger, "started")
+    site.ledger.do("registry.note", KZ, GATE, opening_note(GATE, "It read low", bytes(32)))
+    recall = site.ledger.last_statement.id_hex
+    site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "recall": recall})
+    site.ledger.do("note", KZ, mrn, recalling_note(recall, mrn))
+    return mrn, citing_note(recall, settles=site.ledger.last_statement.id, result="satisfactory")
+
+
+@pytest.mark.parametrize(("answer", "status"), [("y", 0), ("n", 1)])
+def test_a_person_lifts_the_hold_of_an_unsettled_recall_only_by_saying_so(site, monkeypatch, answer, status):
+    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
+    mrn, _ = held_for_recall(site)
+
+    result = movement(site, "resume", mrn, input=f"Reweighed\ny\n{answer}\n", status=status)
+
+    assert "its crossing is NOT settled" in result.stderr
+    assert site.gateway.is_held(mrn) == (answer == "n")
+
+
+def test_a_person_lifts_a_recalls_hold_and_leaves_a_colleagues_signed_one(site, monkeypatch):
+    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
+    mrn, clearance = held_for_recall(site)
+    site.ledger.do("note", KZ, mrn, clearance)
+    site.gateway.submit(site.gateway.sign("incident", mrn, code="customs_hold", note="Tip-off"))
+
+    result = movement(site, "resume", mrn, input="y\nCleared\ny\n")
+
+    assert "it stays held for: Tip-off" in result.stderr
+    assert [hold["reason"] for hold in listed(site)["trucks"][0]["holds"]] == ["Tip-off"]
+    assert site.ledger.movement(mrn).state == "held"
+
+
+def test_two_alarms_on_one_trip_are_separate_choices(site, mrn):
+    site.ledger.do("read", GATE, mrn, {"found": ["alarm of scanner"]})
+    site.gateway.gateway.lane_board.holds.place_for_alarm("2", [mrn], KZ, "Co-60")
+
+    (truck,) = site.gateway.ask(f"lanes/holds/lift?movement={mrn}")["trucks"]
+
+    choices = {hold["reason"]: hold["choice"] for hold in truck["holds"]}
+    assert choices["Co-60"] != choices["Cs-137"]
+
+
+def test_a_list_that_is_not_current_does_not_say_that_no_truck_is_held(site):
+    site.gateway.is_lagging = True
+    site.ledger.do("incident", KZ, trip(site.ledger, "started"), {"code": "customs_hold"})
+
+    result = movement(site, "holds", status=3)
+
+    assert "holds no truck" not in result.stdout
+    assert "still reading the log" in result.stderr
+
+
+def test_an_officer_reviews_the_restored_holds_by_command(site, mrn):
+    site.gateway.replace_storage([])
+    assert "holds --reviewed" in movement(site, "holds").stderr
+    movement(site, "holds", PLATE, "--reviewed", status=2)
+    assert listed(site)["unreviewed_ms"]
+
+    result = movement(site, "holds", "--reviewed")
+
+    assert "[restored]" in result.stderr
+    assert listed(site)["unreviewed_ms"] is None
+    assert site.gateway.is_held(mrn)
 
 
 def test_a_change_of_tractor_ends_no_task(site):
@@ -355,7 +422,7 @@ def test_one_failed_look_up_hides_no_other_trip_and_no_task(site, mrn, error, mo
 def test_the_review_shows_every_trip_that_the_lifting_frees(site, mrn, monkeypatch):
     monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
     following = trip(site.ledger, "planned")
-    assert following in movement(site, "resume", mrn, input="y\ny\nClean\nn\n", status=1).stderr
+    assert following in movement(site, "resume", mrn, input="Clean\nn\n", status=1).stderr
 
 
 def test_resuming_names_an_open_alarm_and_never_confirms_it(site):

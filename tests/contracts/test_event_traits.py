@@ -124,7 +124,6 @@ OWN_LISTS = {
     "contracts/queries/dwell.py:_IRREVERSIBLE": OF_RELEASED_VERSIONS,
     "contracts/queries/figures/weighings.py:_PLACE_OF_STEP": "its keys are the steps of a lane",
     "nodes/cli/next_commands.py:_OTHER_NAMES": OF_ONE_PROGRAM,
-    "nodes/cli/statements/commands.py:_MORE_HELP": OF_ONE_PROGRAM,
     "nodes/cli/statements/tare_list.py:_RESULTS": OF_ONE_PROGRAM,
 }
 NAMES = KINDS | {kind.partition(".")[2] for kind in KINDS}

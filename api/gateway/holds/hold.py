@@ -18,7 +18,8 @@ unsettled, unless the order says `unsettled`. A program may leave out the reason
 says so.
 
 If the ledger does not show the trip as held, `comity movement resume` gives such an order. At a terminal it asks which
-holds to lift. In a script it lifts them all, even an alarm's, except that of a recall whose crossing is unsettled.
+holds to lift, and asks again before that of a recall whose crossing is unsettled. In a script it leaves that one, and
+lifts all others, even an alarm's. The holds from closing and from confirming a trip's only alarm are one choice.
 
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets the unsigned ones when it stops.

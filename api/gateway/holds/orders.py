@@ -18,6 +18,8 @@ from comity._api.gateway.holds.listing import LEDGER_TIMEOUT_S, TripFinder, reme
 from comity._api.gateway.models.lanes import HoldRequest, OrderRequest
 from comity._api.gateway.upstream.recalls import find_recall
 from comity._api.protocol.problems import Problem
+from comity._contracts.escort.alarms import alarm_source
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import typed_vehicle
@@ -183,6 +185,17 @@ async def _refuse_unsettled(context: HoldContext, holds: Sequence[TruckHold], *,
 # ---- the preview
 
 
+def _choice_of(hold: TruckHold, holds: Sequence[TruckHold], alarm_count: int) -> str:
+    """Return the id of the first hold that the same decision has placed."""
+    # Closing an alarm and confirming its finding each place holds, perhaps through two officers.
+    if hold.kind == "alarm" and alarm_count == 1:
+        return next(each.id for each in holds if each.kind == "alarm")
+    alike = [each for each in holds if (each.by, each.kind, each.recall) == (hold.by, hold.kind, hold.recall)]
+    # An order at a lane holds at once, and a second one adds the reason.
+    first_reason = next((each.reason for each in alike if each.reason), "")
+    return next(each.id for each in alike if (each.reason or first_reason) == (hold.reason or first_reason))
+
+
 async def preview_lift(context: HoldContext, mrn: str, hold_ids: Collection[str]) -> dict[str, Any]:
     """Return the `LiftPreview` of some holds, and of all those on a trip."""
     is_current = await context.follower.is_current(follower.CATCH_UP_TIMEOUT_S)
@@ -199,13 +212,19 @@ async def preview_lift(context: HoldContext, mrn: str, hold_ids: Collection[str]
     chosen = [*holds.values()]
     unsettled = {hold.id for hold in await _unsettled(context, chosen)}
     trips = {trip.plan.mrn: trip for trip in finder.found_for(chosen)}
+    findings = (finding for trip in trips.values() for finding in timeline_of(trip).findings)
+    alarm_count = sum(bool(alarm_source(finding.kind, finding.seen)) for finding in findings)
+    choices = {hold.id: _choice_of(hold, chosen, alarm_count) for hold in chosen}
     rows = truck_rows(context, overview.narrowed(holds), trips.values())
     for row in rows:
         held_trip = trips.get(row["movement"])
         stopping = overview.on(held_trip) if held_trip else overview.naming([row["movement"], *row["names"]])
         row["staying"] = [hold.row() for hold in stopping if hold.lift_id not in holds]
         row["needs_note"] = bool(row["movement"]) and any(hold["alarm"] for hold in row["holds"])
+        signed = {choices[hold.id] for hold in chosen if hold.entry and hold.movement == row["movement"]}
         for hold in row["holds"]:
             state = "unsettled" if hold["id"] in unsettled else "settled"
             hold["recall_state"] = state if hold["kind"] == "recall" else None
-    return {"trucks": rows, "complete": finder.is_complete and is_current}
+            hold["choice"] = choices[hold["id"]]
+            hold["needs_resume"] = row["on_ledger"] and hold["choice"] in signed
+    return {"trucks": rows, "complete": finder.is_complete and is_current, "current": is_current}

@@ -63,6 +63,8 @@ class HoldToLift(PlacedHold):
     recall_state: Literal["settled", "unsettled"] | None = Field(
         description="For a recall's hold: how its crossing stands. Lifting an `unsettled` one needs that flag."
     )
+    choice: str = Field(description="Holds with the same value come from one decision, and are offered as one.")
+    needs_resume: bool = Field(description="Its decision holds the trip on the ledger too, until a signed `resume`.")
 
 
 class TruckToFree(HeldTruck):
@@ -76,3 +78,4 @@ class TruckToFree(HeldTruck):
 class LiftPreview(Model):
     trucks: list[TruckToFree]
     complete: bool = Field(description="If false, trips or signed holds may be missing.")
+    current: bool = Field(description="As in the list of holds.")

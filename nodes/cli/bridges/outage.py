@@ -21,11 +21,15 @@ from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import (
     NO_LIST,
     NO_REASON,
+    NOT_CURRENT,
+    chosen_ids,
+    fetch_preview,
     fetch_truck_holds,
+    holds_in,
     lift_after_review,
     reviewed_reason,
 )
-from comity._nodes.exit_status import EXIT_FAILED
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity._api.bridge.config import LaneConfig
@@ -162,15 +166,16 @@ def _lift_at_gateway(name: str, gateway: str, participant_id: str | None, key: K
         listed = fetch_truck_holds(session.client, name)
         if listed is None:
             stop(NO_LIST, EXIT_FAILED)
-        trucks = []
-        for truck in listed["trucks"]:
-            named = [hold for hold in truck["holds"] if name in hold["names"]]
-            if holds := [hold for hold in named if hold["alarm"] or not truck["movement"]]:
-                trucks.append(truck | {"holds": holds})
-        if not trucks:
+        named = ((truck, hold) for truck in listed["trucks"] for hold in truck["holds"] if name in hold["names"])
+        holds = {hold["id"]: hold for truck, hold in named if hold["alarm"] or not truck["movement"]}
+        if not holds and not listed["current"]:
+            stop(NOT_CURRENT, EXIT_UNAVAILABLE)
+        if not holds:
             stop(f"no alarm holds {name}; `comity movement holds` lists the holds", EXIT_FAILED)
-        lift_after_review(session, trucks, reason)
-    has_other_hold = any(not hold["alarm"] for truck in trucks for hold in truck["holds"])
+        lift_after_review(session, chosen_ids(holds_in(fetch_preview(session.client, holds))), reason)
+    if not listed["current"]:
+        stop(f"the holds shown are lifted, but {NOT_CURRENT}", EXIT_UNAVAILABLE)
+    has_other_hold = any(not hold["alarm"] for hold in holds.values())
     click.echo(f"the hold on {name} is lifted" if has_other_hold else f"no alarm holds {name} any more")
 
 

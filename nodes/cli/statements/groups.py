@@ -7,7 +7,7 @@ import click
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.questions import lists
 from comity._nodes.cli.questions.records import history_command, show_command
-from comity._nodes.cli.statements import tasks
+from comity._nodes.cli.statements import plans, tasks, truck_holds
 from comity._nodes.cli.statements.commands import event_command, event_commands
 from comity._nodes.cli.statements.tare_list import import_tares
 
@@ -97,8 +97,8 @@ _add(
     movement,
     "escort",
     *(lists.movements, lists.requests, lists.holds, tasks.certificate, tasks.hold, tasks.seize),
-    *event_commands("escort"),
-    event_command("trip.request"),
+    *event_commands("escort", plans.plan, truck_holds.incident, truck_holds.resume),
+    plans.request,
     event_command("trip.withdraw", "withdraw-request"),
     event_command("trip.decline", "decline-request"),
 )

@@ -18,7 +18,7 @@ from comity._nodes.cli.record_text import KID_DIGITS, key_state
 from comity._nodes.cli.session import FILE, Session, with_decision, with_session
 from comity._nodes.cli.statements.commands import decide, schema_of
 from comity._nodes.cli.statements.options import options_of, payload_of
-from comity._nodes.cli.statements.truck_holds import hold_plate
+from comity._nodes.cli.statements.truck_holds import hold_plate, hold_trip
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, mrn_of, subject_of
 from comity._nodes.cli.text import local_time
@@ -59,7 +59,7 @@ def hold(session: Session, truck: str, reason: str | None, unexpected: bool = Fa
         hold_plate(session, truck, payload)
         return
     advice = "check the plate with `comity find`, or hold it without a trip with --unexpected"
-    decide(session, kind, mrn_of(session.client, truck, "decision", lambda: advice), payload)
+    hold_trip(session, mrn_of(session.client, truck, "decision", lambda: advice), payload)
 
 
 @_with_fields("escort.amend", "seals", "unsealed", "reason_code", "reason", "removals_before")

@@ -1,9 +1,9 @@
-"""This side's part of holding a truck and of lifting the hold, which needs neither the ledger nor the other side."""
+"""The commands that hold a truck and let it go. This side's part needs neither the ledger nor the other side."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import click
@@ -13,73 +13,52 @@ from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.timeline import HELD
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import typed_vehicle
+from comity._nodes.cli import truck_hold_review as review
 from comity._nodes.cli.dry_run import is_dry_run
+from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import Session
+from comity._nodes.cli.statements.commands import decide, event_command, event_payload
+from comity._nodes.cli.subjects import mrn_of
 from comity._nodes.cli.text import printable_line
-from comity._nodes.cli.truck_hold_review import (
-    ALARM_VERDICTS,
-    Row,
-    fetch_truck_holds,
-    held_text,
-    lift_after_review,
-    liftable_here,
-    placements_text,
-    reviewed_reason,
-    trucks_freed_with,
-)
+from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
+_INCIDENT, _RESUME = "escort.incident", "escort.resume"
 _POLL_S = 0.5
-_STILL_RECALLED = "stays held for a recall: settle its crossing first, or lift that hold at a terminal"
+_REASON_FIELDS = {"note", "reason", "reason_code"}
 
 
-def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[str, Any]) -> bool:
-    """Do this side's part of a statement that holds or resumes. Return whether that leaves nothing to sign.
+def _may_sign(view: review.Row, kind: str) -> bool:
+    return any(offer["kind"] == kind and not offer["refused"] for offer in view["possible"])
 
-    A reason that the officer types in the review is added to `payload`.
-    """
+
+def _unsigned_result(view: review.Row, kind: str, **facts: object) -> dict[str, Any]:
+    unsigned = {"statement": None, "index": None, "state": view["record"]["state"]}
+    return {"subject": view["subject"], "kind": kind, **unsigned, **facts}
+
+
+def hold_trip(session: Session, mrn: str, payload: dict[str, Any]) -> None:
+    """Hold a trip at this side's lanes, and then sign the incident if the ledger accepts it."""
     from comity._api.client.errors import NotFound, Unavailable
 
-    is_hold = kind == "escort.incident" and payload.get("code") == CUSTOMS_HOLD
-    if not (is_hold or kind == "escort.resume"):
-        return False
+    if is_dry_run():
+        return decide(session, _INCIDENT, mrn, payload)
     try:
         view = session.client._view("escort", mrn, 0)
-        if not is_hold and (view.get("hold") or {}).get("elsewhere"):
-            click.echo("warning: the hold was placed at another gateway: lift it there too, with --gateway", err=True)
-        may_sign = any(offer["kind"] == kind and not offer["refused"] for offer in view["possible"])
-        if not is_hold and ((may_sign and HELD in view["record"]["flags"]) or not view.get("hold")):
-            _require_answers(mrn, view)
-            if view.get("hold"):
-                _review_resuming(session, mrn, view["hold"], payload)
-            return False  # the gateway lifts its hold once the ledger has accepted the statement
-        if not is_hold and payload.keys() - {"note", "reason", "reason_code"}:
-            raise click.UsageError(
-                "only this side's hold can be lifted now, and that records no new facts: leave them out"
-            )
-        if is_dry_run():
-            return not is_hold and _predict_lifting(session, kind, mrn, view)
-        if is_hold:
-            session.client._set_truck_hold(mrn, held=True, reason=reason_in(payload))
-        else:
-            _lift(session, mrn, reason_in(payload))
+        session.client._set_truck_hold(mrn, held=True, reason=reason_in(payload))
     except NotFound:  # not this gateway's officer: the ledger decides
-        return False
+        return decide(session, _INCIDENT, mrn, payload)
     except Unavailable:
-        if is_hold:
-            click.echo("warning: the truck may NOT be held: try again, or use `comity bridge stop`", err=True)
+        click.echo("warning: the truck may NOT be held: try again, or use `comity bridge stop`", err=True)
         raise
-    lanes = _await_lanes(lambda: session.client._view("escort", mrn, 0).get("hold")) if is_hold else None
-    text = f"{mrn}: {'held' if is_hold else 'no longer held'} {_where(lanes)}"
-    if is_hold:
-        _warn_of_open_lanes(lanes)
-    if is_hold and may_sign:
-        if not session.as_json:
-            click.echo(text, err=True)
-        return False
-    state = view["record"]["state"]
-    result = {"subject": mrn, "kind": kind, "statement": None, "index": None, "state": state, "held": is_hold}
-    session.show(result | {"lanes": lanes}, [f"{text}; on the ledger it stays {state}"])
-    return True
+    lanes = _await_lanes(lambda: session.client._view("escort", mrn, 0).get("hold"))
+    _warn_of_open_lanes(lanes)
+    text = f"{mrn}: held {_where(lanes)}"
+    if not _may_sign(view, _INCIDENT):
+        result = _unsigned_result(view, _INCIDENT, held=True, lanes=lanes)
+        return session.show(result, [f"{text}; on the ledger it stays {result['state']}"])
+    if not session.as_json:
+        click.echo(text, err=True)
+    return decide(session, _INCIDENT, mrn, payload)
 
 
 def hold_plate(session: Session, typed: str, payload: Mapping[str, Any]) -> None:
@@ -90,7 +69,7 @@ def hold_plate(session: Session, typed: str, payload: Mapping[str, Any]) -> None
         raise click.UsageError(f"--unexpected needs a plate: {error}") from error
     if "photo_sha256" in payload:
         raise click.UsageError("--unexpected signs nothing, so it takes no photo")
-    if fetch_truck_holds(session.client, plate) is None:
+    if review.fetch_truck_holds(session.client, plate) is None:
         raise click.ClickException(f"{plate} is NOT held: that needs an officer at their own gateway")
     result = {"subject": plate, "statement": None, "held": True}
     if is_dry_run():
@@ -107,55 +86,77 @@ def hold_plate(session: Session, typed: str, payload: Mapping[str, Any]) -> None
     session.show(result | {"lanes": lanes}, [f"{plate}: held {_where(lanes)}; nothing was signed"])
 
 
-def _require_all_lifted(mrn: str, trucks: list[Row], lifted: list[Row], verb: str) -> None:
-    if lifted != trucks:
-        others = f". Its other holds {verb} lifted: {'; '.join(map(placements_text, lifted))}" if lifted else ""
-        raise click.ClickException(printable_line(f"{mrn} {_STILL_RECALLED}{others}"))
+def resume_trip(session: Session, mrn: str, payload: dict[str, Any]) -> None:
+    """Sign `resume` if the ledger holds the trip, and otherwise lift this side's holds by an order."""
+    from comity._api.client.errors import NotFound
+
+    try:
+        view = session.client._view("escort", mrn, 0)
+    except NotFound:  # the ledger decides
+        return decide(session, _RESUME, mrn, payload)
+    if (view.get("hold") or {}).get("elsewhere"):
+        click.echo("warning: the hold was placed at another gateway: lift it there too, with --gateway", err=True)
+    holds = (view.get("hold") or {}).get("holds", ())  # a gateway shows them only to its own officers
+    has_facts = bool(payload.keys() - _REASON_FIELDS)
+    if view.get("hold") and not (_may_sign(view, _RESUME) and HELD in view["record"]["flags"]):
+        if has_facts:
+            raise click.UsageError(
+                "only this side's hold can be lifted now, and that records no new facts: leave them out"
+            )
+        return _lift(session, view, reason_in(payload)) if holds else decide(session, _RESUME, mrn, payload)
+    if holds and not has_facts and not is_dry_run() and (ids := review.chosen_instead_of_resuming(session.client, mrn)):
+        review.lift_after_review(session, ids, reason_in(payload))
+        return session.show(_unsigned_result(view, _RESUME, held=True), [f"{mrn}: lifted; its other holds stay"])
+    _require_answers(mrn, view)
+    _review_resuming(mrn, holds, payload)
+    return decide(session, _RESUME, mrn, payload)  # the gateway lifts its holds once the ledger has the statement
 
 
-def _lift(session: Session, mrn: str, reason: str) -> None:
-    """Raises NotFound unless the caller is this gateway's officer."""
-    listed = session.client._truck_holds({})
-    trucks = trucks_freed_with(listed["trucks"], mrn)
-    liftable = liftable_here(session.client, trucks, mrn)
-    if liftable:
-        lift_after_review(session, liftable, reason)
-    _require_all_lifted(mrn, trucks, liftable, "are")
-    if session.client._view("escort", mrn, 0).get("hold"):
+def _lift(session: Session, view: review.Row, reason: str) -> None:
+    mrn = view["subject"]
+    preview = review.fetch_preview(session.client, mrn=mrn)
+    liftable, left = review.offered_holds(preview)
+    if is_dry_run():
+        for line in review.preview_lines(preview):
+            click.echo(printable_line(line), err=True)
+    elif liftable:
+        review.lift_after_review(session, review.chosen_ids(liftable), reason)
+    if left:
+        verb = "would be" if is_dry_run() else "are"
+        others = f". Its other holds {verb} lifted: {review.placements_text({'holds': liftable})}" if liftable else ""
+        advice = "settle its crossing first, or lift that hold at a terminal"
+        raise click.ClickException(printable_line(f"{mrn} stays held for a recall: {advice}{others}"))
+    result = _unsigned_result(view, _RESUME, held=False, lanes=None)
+    outcome = f"held at this side's lanes; on the ledger it stays {result['state']}"
+    if is_dry_run():
+        lines = [f"{mrn}: would no longer be {outcome}", "dry run: nothing was signed or lifted"]
+        session.show(result | {"dry_run": True, "result": "accepted"}, lines)
+    elif session.client._view("escort", mrn, 0).get("hold"):
         raise click.ClickException(f"{mrn} still has another hold: see `comity movement holds`")
+    elif not preview["current"]:
+        stop(f"the holds shown are lifted, but {review.NOT_CURRENT}", EXIT_UNAVAILABLE)
+    else:
+        session.show(result, [f"{mrn}: no longer {outcome}"])
 
 
-def _review_resuming(session: Session, mrn: str, side_hold: Mapping[str, Any], payload: dict[str, Any]) -> None:
-    holds = side_hold.get("holds", ())  # a gateway shows them only to its own officers
+def _review_resuming(mrn: str, holds: Sequence[review.Row], payload: dict[str, Any]) -> None:
+    """Say which holds signing lifts. A reason that the officer then types is added to `payload`."""
     lifted = [hold for hold in holds if "resume" in hold["lifted_by"]]
     if kept := [hold for hold in holds if hold not in lifted]:
         is_recalled = any(hold.get("recall") for hold in kept)
         advice = f"to lift that too, {'settle its crossing and ' if is_recalled else ''}run this command again"
-        click.echo(printable_line(f"warning: this hold stays: {placements_text({'holds': kept})}; {advice}"), err=True)
+        staying = review.placements_text({"holds": kept})
+        click.echo(printable_line(f"warning: this hold stays: {staying}; {advice}"), err=True)
+    lifting = review.placements_text({"holds": lifted})
     if lifted and is_dry_run():
-        click.echo(printable_line(f"signing would lift this hold: {placements_text({'holds': lifted})}"), err=True)
+        click.echo(printable_line(f"signing would lift this hold: {lifting}"), err=True)
     elif lifted:
-        lines = [f"signing lifts this hold on {mrn}: {placements_text({'holds': lifted})}"]
+        lines = [f"signing lifts this hold on {mrn}: {lifting}"]
         lines.append("your reason is signed and cannot be erased: do not name a person")
         given = reason_in(payload)
-        reason = reviewed_reason(lines, given)
+        reason = review.reviewed_reason(lines, given)
         if reason and not given:
             payload["note"] = reason
-
-
-def _predict_lifting(session: Session, kind: str, mrn: str, view: Mapping[str, Any]) -> bool:
-    """Say that this side's hold would be lifted. Return False if the caller could not lift it."""
-    if "lanes" not in view["hold"]:  # a gateway shows them only to its own officers
-        return False
-    trucks = trucks_freed_with((fetch_truck_holds(session.client) or {}).get("trucks", ()), mrn)
-    for truck in trucks:
-        click.echo(held_text(truck), err=True)
-    _require_all_lifted(mrn, trucks, liftable_here(session.client, trucks, mrn), "would be")
-    state = view["record"]["state"]
-    text = f"{mrn}: would no longer be held at this side's lanes; on the ledger it stays {state}"
-    result = {"dry_run": True, "subject": mrn, "kind": kind, "result": "accepted", "state": state, "held": False}
-    session.show(result, [text, "dry run: nothing was signed or lifted"])
-    return True
 
 
 def _await_lanes(fetch_hold: Callable[[], Mapping[str, Any] | None]) -> list[dict[str, str]] | None:
@@ -197,5 +198,26 @@ def _require_answers(mrn: str, view: Mapping[str, Any]) -> None:
         commands = "".join(f"\n  comity movement answer {mrn} --finding {number}" for number in findings)
         details = view["record"]["finding_details"]
         if any(each["number"] in findings and alarm_source(each["kind"], each["seen"]) for each in details):
-            raise click.ClickException(f"resuming would confirm an alarm. Answer it first:{commands}\n{ALARM_VERDICTS}")
+            advice = f"Answer it first:{commands}\n{review.ALARM_VERDICTS}"
+            raise click.ClickException(f"resuming would confirm an alarm. {advice}")
         raise click.ClickException(f"lifting the hold would confirm its open findings. Answer them first:{commands}")
+
+
+def _incident(session: Session, typed: str, given: dict[str, Any]) -> None:
+    mrn = mrn_of(session.client, typed, "decision")
+    payload = event_payload(session, _INCIDENT, mrn, given)
+    if payload["code"] == CUSTOMS_HOLD:
+        hold_trip(session, mrn, payload)
+    else:
+        decide(session, _INCIDENT, mrn, payload)
+
+
+def _resume(session: Session, typed: str, given: dict[str, Any]) -> None:
+    mrn = mrn_of(session.client, typed, "decision", lambda: review.lift_advice(session.client, typed))
+    resume_trip(session, mrn, event_payload(session, _RESUME, mrn, given))
+
+
+incident = event_command(_INCIDENT, run=_incident)
+resume = event_command(
+    _RESUME, run=_resume, about="It also lifts this side's hold. Answer an alarm, and a held truck's findings, first."
+)

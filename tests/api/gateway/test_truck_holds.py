@@ -12,7 +12,7 @@ from comity._api.connect.store import Store
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.holds.store import TruckHolds
 from comity._api.protocol.problems import Problem
-from comity._nodes.cli.statements.truck_holds import settle_without_ledger
+from comity._nodes.cli.statements.truck_holds import hold_trip, resume_trip
 from tests.api.gateway.document_support import problem
 from tests.support.gateway.people import MRNS
 from tests.support.harnesses.local_gateway import local_gateway
@@ -111,9 +111,12 @@ def test_a_yard_gets_no_pass_for_a_held_truck(post, step, gets_pass):
 
 
 def command(post, event, mrn, who="", **payload):
-    with post.client() as client, click.Context(click.Command(event)):
+    """Run this side's part of `hold` or `resume`, and return whether that leaves nothing to sign."""
+    signing = mock.patch("comity._nodes.cli.statements.truck_holds.decide")
+    with post.client() as client, click.Context(click.Command(event)), signing as decide:
         client._view = lambda *_: post.ask(f"view/escort/{mrn}", who)
-        return settle_without_ledger(mock.Mock(client=client), f"escort.{event}", mrn, payload)
+        (resume_trip if event == "resume" else hold_trip)(mock.Mock(client=client), mrn, payload)
+    return not decide.called
 
 
 @pytest.mark.parametrize("is_own_officer", [True, False])

@@ -91,7 +91,7 @@ class LocalGateway:
             answer = self.request(
                 request.method, str(request.url).partition("/v1/")[2], who, idempotency_key=key, content=request.content
             )
-            headers = {"content-type": answer.headers["content-type"]}
+            headers = {"content-type": answer.headers.get("content-type", "")}
             return httpx.Response(answer.status_code, headers=headers, stream=httpx.ByteStream(answer.content))
 
         signer = TokenSigner(key_of(self.officer), participant=self.officer, origin=ORIGIN)

@@ -59,7 +59,7 @@ async def list_truck_holds(
         "Show it to the officer, and give the ids that they choose to the order `release`. It changes nothing."
     ),
     response_model=LiftPreview,
-    responses={200: example({"trucks": [], "complete": True}), **_PROBLEMS},
+    responses={200: example({"trucks": [], "complete": True, "current": True}), **_PROBLEMS},
 )
 async def get_lift_preview(
     gateway: GatewayDep,
