@@ -190,7 +190,7 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
         else:
             cause = reply.cause if isinstance(reply, NoReply) else None
             reason = "" if cause is None else str(cause) or reason_of(cause)
-            failure = Unreachable(f"no answer to {request.method} {request.path}: {reason}")
+            failure = Unreachable(f"no answer to {request.method} {request.path.partition('?')[0]}: {reason}")
             failure.__cause__ = cause
         # Honour Retry-After, and add jitter so that refused clients do not all return together.
         pause_s = asked_s + backoff.next_s()

@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from comity._api.client.errors import ProblemError, UnexpectedAnswer
+from comity._api.client.errors import ClientError, NotFound, ProblemError, UnexpectedAnswer
 from comity._api.documents.attachments.kinds import RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
 
 # The next batch waits until this one is final, so a lane's statement never queues behind more.
 BATCH_NOTES = 100
+REPEAT = "Repeat the command or call: it signs only what is still missing."
 SCOPE = ("signer", "kid", "from_ms", "until_ms")
 
 Document = dict[str, Any]
@@ -61,7 +63,20 @@ def _listed(mrns: Collection[str]) -> list[str]:
 def _batches(mrns: Collection[str]) -> list[list[str]]:
     """There is always one, because a step may concern only the signer."""
     listed = _listed(mrns)
+    if odd := [mrn for mrn in listed if not mrn.isalnum()]:
+        raise Misuse(f"expected an MRN, got {odd[0]!r:.40}")
     return [listed[first : first + BATCH_NOTES] for first in range(0, len(listed) or 1, BATCH_NOTES)]
+
+
+@contextmanager
+def repeatable() -> Iterator[None]:
+    """Add to a client's error that the interrupted step can be taken again."""
+    try:
+        yield
+    except ClientError as error:
+        if not isinstance(error, NotFound) and REPEAT not in getattr(error, "__notes__", ()):
+            error.add_note(REPEAT)
+        raise
 
 
 class RecallSigner:
@@ -79,6 +94,7 @@ class RecallSigner:
         query = {name: scope[name] or None for name in SCOPE} | {"for_recall": "true"}
         return dict(self._query("/v1/reliance", query, "starting")["starting"])
 
+    @repeatable()
     def start(
         self, reliance: Mapping[str, Any], reason: str, mrns: Collection[str] | None, hold: bool, suspend: bool = False
     ) -> Document:
@@ -110,15 +126,20 @@ class RecallSigner:
         self._take(recall, "start", chosen, hold=hold)
         return self.status(recall)
 
+    @repeatable()
     def resume(self, recall: str, add: Collection[str] = (), hold: bool = False) -> Document:
         status = self.status(recall)
         self._take(recall, "resume", [*(status["unsigned"] or ()), *status["unheld"], *_listed(add)], hold=hold)
         return self.status(recall)
 
+    @repeatable()
     def settle(
         self, recall: str, mrns: Collection[str], findings: str | None = None, leave_out: Collection[str] = ()
     ) -> Document:
-        """Clear crossings, or record the `findings` of one. Close the recall if the gateway says that it is due."""
+        """Clear crossings, or record the `findings` of one. Close the recall if the gateway says that it is due.
+
+        While a crossing is open, the result lacks `crossings` and the other lists that need all of them.
+        """
         left_out = set(_listed(leave_out))
         if findings is None:
             self._take(recall, "clear", mrns, result="satisfactory")
@@ -126,7 +147,7 @@ class RecallSigner:
             self._take(recall, "adverse", mrns, result="findings", note=findings)
         else:
             raise Misuse("an adverse result needs exactly one crossing, and what was found")
-        status = self._ask(recall, "due", step="close", leave_out=len(left_out))
+        status = self._ask(recall, "due", step="close", leave_out=len(left_out), brief="true")
         if not left_out.issuperset(status["unreviewed"] or ()):  # the gateway has only compared their number
             status["due"]["notes"] = []
         is_closing = bool(status["due"]["notes"])
@@ -134,6 +155,7 @@ class RecallSigner:
         del status["due"]
         return status | {"open": False, "note_pending": False} if is_closing else status
 
+    @repeatable()
     def acknowledge(self, recall: str) -> Document:
         self._take(recall, "acknowledge", self.status(recall)["unacknowledged"])
         return self.status(recall)
@@ -194,5 +216,5 @@ class RecallSigner:
     def _raise_first(recall: str, errors: Sequence[ProblemError]) -> None:
         """An error is raised only now, so that one rejected note does not keep the others from being signed."""
         if errors:
-            errors[0].add_note(f"{len(errors)} notes of recall {recall} are not final. Repeating this step is safe.")
+            errors[0].add_note(f"{len(errors)} notes of recall {recall} are not final.")
             raise errors[0]

@@ -625,6 +625,7 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         """Clear crossings, or record the `findings` of exactly one. The last result closes the recall.
 
         It stays open while crossings are `unreviewed`. To leave those out, pass their MRNs as `leave_out`.
+        The result says whether it is `open`. Until its last crossing is settled, only `recall` lists the others.
         """
         return self._recalling(lambda signer: signer.settle(recall_id, mrns, findings, leave_out))
 

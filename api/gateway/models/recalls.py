@@ -54,6 +54,7 @@ class RecalledCrossing(AffectedTrip):
     pending: list[str] = Field(description="The statements that a result must settle.")
     settled_by: str | None
     settled_ms: int | None
+    findings: str | None = Field(description="What was found, if the result is adverse.")
 
 
 class DueNote(Model):
@@ -76,7 +77,7 @@ class RecallPage(Model):
     open: bool
     note_pending: bool = Field(description="Its own note is pending, so the closing note names it in `settles`.")
     informed: list[str] = Field(description="The authorities that have made or acknowledged it.")
-    crossings: list[RecalledCrossing]
+    crossings: list[RecalledCrossing] = Field([], description="Absent only from a `brief` answer.")
     incomplete: bool = Field(description="A record is set aside, so a crossing may be missing.")
     next: str | None
     due: DueForStep | None = None
@@ -85,6 +86,7 @@ class RecallPage(Model):
     unsigned: list[str] | None = Field(None, description="Chosen, but without their note. Null without the list.")
     unheld: list[str] = Field([], description="Meant to be held, but never held. Only for this gateway's officers.")
     unreviewed: list[str] | None = Field(None, description="Unconfirmed, and neither recalled nor left out.")
+    vehicles: dict[str, str] = Field({}, description="By MRN, the plates of those that are not among `crossings`.")
     unacknowledged: list[str] = Field([], description="Adverse results that the caller's side has yet to acknowledge.")
     active_keys: list[str] = Field([], description="Those of the recalled keys that can still sign.")
     all_settled: bool = Field(False, description="Nothing but unreviewed crossings can keep it open.")

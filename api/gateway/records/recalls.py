@@ -15,6 +15,9 @@ from the gateway.
 | `unreviewed` | rely on the signer and are not confirmed, but were neither recalled nor left out by an officer |
 | `unacknowledged` | have an adverse result that the caller's side has yet to acknowledge |
 
+These lists need every crossing. So a large recall can be read in pages, which lack them, and settling a crossing reads
+the others only once none is open.
+
 A crossing becomes unreviewed if the signer goes on signing, or if the other side no longer confirms it. So while a
 recall is open, a period that had not ended when it was made has no end.
 
@@ -45,15 +48,17 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import OFFICER
-from comity._contracts.kernel.notes import notes_of
+from comity._contracts.kernel.notes import RETRACTED, notes_of
 from comity._contracts.kernel.recall_notes import (
     RECALL,
     unacknowledged_results,
 )
+from comity._contracts.queries.lists import ALL, RECALLED, list_query
 from comity._contracts.queries.reliance import (
     END_OF_TIME_MS,
     SAME,
     VOID,
+    crossing_row,
     is_settled_row,
     is_under_way,
     merge_crossings,
@@ -62,6 +67,7 @@ from comity._contracts.queries.reliance import (
 from comity._contracts.registry.record import ACTIVE, Participant
 
 PAGE_CROSSINGS = 200
+_FIRST_SEARCH = 2
 _FILE_IS_ABSENT = ("not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept")
 
 
@@ -122,22 +128,50 @@ class RecallState:
 
     async def read(self, mrns: Sequence[str] | None) -> dict[str, Any]:
         """Return its `RecallPage`. That of some crossings lacks what depends on all of them."""
-        gateway = self._gateway
-        recall = self._recall
+        if mrns is not None:
+            await self._read_trips([*map(movement_key, mrns)])
+            return self._page()
+        await self._read_list()
+        # The index follows the log with a delay, so the chosen ones are read too.
+        chosen = map(movement_key, self._reviewed.chosen if self._reviewed else ())
+        await self._read_trips([*dict.fromkeys((*await _recalled_keys(self._gateway, self._recall.id), *chosen))])
+        summary = await self._summary()
+        return self._page() | summary
+
+    async def read_page(self, after: bytes, limit: int) -> tuple[dict[str, Any], bytes | None]:
+        """Return a `RecallPage`, and the position of the next. A recall that fits on one page is read whole."""
+        reply = await self._gateway.pool.find(RECALL, self._recall.id.hex(), after, limit)
+        if not (after or reply.more):
+            return await self.read(None), None
+        await self._read_trips([match.key for match in reply.found])
+        return self._page(), reply.found[-1].position if reply.more else None
+
+    def _page(self) -> dict[str, Any]:
+        return self._facts | {"crossings": [*self._rows.values()], "next": None, "incomplete": may_lack_records()}
+
+    async def _read_list(self) -> None:
         sha256 = bytes.fromhex(self._facts["list_sha256"])
-        self._reviewed = await reviewed_list(gateway, self._caller, recall.id, sha256)
-        keys = [*map(movement_key, mrns or ())]
-        if mrns is None:
-            # The index follows the log with a delay, so the chosen ones are read too.
-            chosen = map(movement_key, self._reviewed.chosen if self._reviewed else ())
-            keys = [*dict.fromkeys((*await _recalled_keys(gateway, recall.id), *chosen))]
+        self._reviewed = await reviewed_list(self._gateway, self._caller, self._recall.id, sha256)
+
+    async def _read_trips(self, keys: Sequence[str]) -> None:
         for first in range(0, len(keys), PAGE_CROSSINGS):
-            stored = await gateway.pool.records(keys[first : first + PAGE_CROSSINGS])
-            gateway.unreadable.map(stored, self._add_trip)
-        page = self._facts | {"crossings": [*self._rows.values()], "next": None}
-        if mrns is None:
-            page |= await self._summary()
-        return page | {"incomplete": may_lack_records()}
+            stored = await self._gateway.pool.records(keys[first : first + PAGE_CROSSINGS])
+            self._gateway.unreadable.map(stored, self._add_trip)
+
+    async def _finds_open_crossing(self) -> bool:
+        """Search its own crossings and the open ones of all recalls in step, because either list may be long."""
+        pool = self._gateway.pool
+        own_after, open_after, limit = b"", b"", _FIRST_SEARCH
+        while True:
+            own = await pool.find(RECALL, self._recall.id.hex(), own_after, limit)
+            pending = await pool.listed(*list_query(RECALLED, viewer=ALL), after=open_after, limit=limit)
+            await self._read_trips([*{*(each.key for each in own.found), *(each.key for each in pending.records)}])
+            if any(row["pending"] for row in self._rows.values()):
+                return True
+            if not (own.more and pending.more):
+                return False
+            own_after, open_after = own.found[-1].position, pending.records[-1].position
+            limit = min(2 * limit, PAGE_CROSSINGS)
 
     def _add_trip(self, raw: bytes) -> None:
         trip = decode_movement(raw)
@@ -147,7 +181,13 @@ class RecallState:
             self._unacknowledged.add(mrn)
         self._trips[mrn] = trip
         if row:
-            self._rows[mrn] = row
+            self._rows[mrn] = row | {"findings": self._findings(trip) if row["state"] == "adverse" else None}
+
+    def _findings(self, trip: Movement) -> str:
+        notes = [note for note in timeline_of(trip).notes if note.authority == self._facts["authority"]]
+        recalling = {note.statement for note in notes if note.sha256 == self._recall.id}
+        results = (note for note in notes if note.settles in recalling and note.status != RETRACTED)
+        return "; ".join(note.text for note in results if note.result == "findings")
 
     async def _summary(self) -> dict[str, Any]:
         reviewed = self._reviewed
@@ -160,7 +200,11 @@ class RecallState:
             summary["list"] = reviewed._asdict()
             summary["scope"] = self._scope(reviewed)._asdict()
             summary["unsigned"] = self._without_note([*dict.fromkeys((*reviewed.chosen, *self._rows))])
-            summary["unreviewed"] = await self._unreviewed(reviewed)
+            unreviewed = await self._unreviewed(reviewed)
+            summary["unreviewed"] = None if unreviewed is None else [row["mrn"] for row in unreviewed]
+            unnoted = [self._trips[mrn] for mrn in reviewed.chosen if mrn in self._trips and mrn not in self._rows]
+            rows = (*map(crossing_row, unnoted), *(unreviewed or ()))
+            summary["vehicles"] = {row["mrn"]: row["vehicle"] for row in rows}
         is_settled = summary["unsigned"] == [] and not any(row["pending"] for row in self._rows.values())
         return summary | {"all_settled": is_settled and not may_lack_records()}
 
@@ -187,7 +231,7 @@ class RecallState:
             rows += page
         return merge_crossings(rows)
 
-    async def _unreviewed(self, reviewed: RecallList) -> list[str] | None:
+    async def _unreviewed(self, reviewed: RecallList) -> list[dict[str, Any]] | None:
         try:
             relying = await self._relying(reviewed)
         except Problem as problem:
@@ -196,7 +240,7 @@ class RecallState:
                 raise
             return None
         known = {*reviewed.chosen, *reviewed.left_out, *self._rows}
-        return [row["mrn"] for row in relying if row["other_side"] != SAME and row["mrn"] not in known]
+        return [row for row in relying if row["other_side"] != SAME and row["mrn"] not in known]
 
     def _sees_holds(self) -> bool:
         is_own_side = self._caller.authority == self._facts["authority"] == self._gateway.config.authority
@@ -214,13 +258,18 @@ class RecallState:
             held = await in_storage_thread(holds.ever_held_for, self._facts["id"], self._recall.opened_ms / 1000)
         return [mrn for mrn in self._to_hold() if mrn not in held]
 
-    async def due(self, step: str, mrns: Sequence[str], hold: bool, leave_out: int) -> dict[str, Any]:
+    async def due(self, step: str, mrns: Sequence[str], hold: bool, leave_out: int, brief: bool) -> dict[str, Any]:
         """Return the `RecallPage` with what a step lacks for these crossings, or refuse the step."""
-        page = await self.read(None if step == "close" else mrns)
         self._check_officer(step)
+        if step == "close" and brief and await self._finds_open_crossing():
+            nothing_due = {"all_settled": False, "unreviewed": None, "due": {"holds": [], "notes": []}}
+            return self._facts | {"incomplete": may_lack_records(), "next": None} | nothing_due
+        self._trips.clear()  # the search has also read the trips of other recalls
+        page = await self.read(None if step == "close" else mrns)
         holds: list[str] = []
         notes: list[tuple[str, str | None]] = []
         if step in ("start", "resume"):
+            await self._read_list()
             await self._check_recallable(step, mrns)
             notes = [(mrn, None) for mrn in self._without_note(mrns)]
             if hold:

@@ -48,7 +48,8 @@ def recall() -> None:
 
 @contextmanager
 def _signing(session: Session) -> Iterator[RecallSigner]:
-    from comity._api.client.recalls import RecallSigner
+    from comity._api.client.errors import ClientError
+    from comity._api.client.recalls import RecallSigner, repeatable
 
     key = private_key(session.key)
     ledger = cache(lambda: command_ledger(session.client))
@@ -57,7 +58,12 @@ def _signing(session: Session) -> Iterator[RecallSigner]:
         return sign_for(ledger(), key, session.participant, kind, subject, payload)
 
     try:
-        yield RecallSigner(session.client, sign)
+        with repeatable():
+            yield RecallSigner(session.client, sign)
+    except ClientError as error:
+        for note in getattr(error, "__notes__", ()):
+            click.echo(note, err=True)
+        raise
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
 
@@ -108,6 +114,9 @@ def _status_lines(status: Document) -> Iterator[str]:
     resuming = f"comity recall resume {status['id']}"
     yield f"recall {status['id']}: {'open' if status['open'] else 'closed'}"
     yield f"{status['signer']}, recalled by {status['by']}: {status['reason']}"
+    if "crossings" not in status:
+        yield f"other crossings are still open: comity recall show {status['id']}"
+        return
     counts = Counter(row["state"] for row in status["crossings"])
     yield ", ".join(f"{count} {state}" for state, count in sorted(counts.items())) or "no crossing has its note"
     if status["unsigned"] is None:
@@ -189,8 +198,9 @@ def show(session: Session, recall_id: str) -> None:
     """Show which crossings are still open, and who settled the others."""
     with _signing(session) as signing:
         status = signing.status(recall_id)
-    rows = [(row["mrn"], row["vehicle"], row["state"], row["settled_by"] or "") for row in status["crossings"]]
-    session.show(status, [*_status_lines(status), *table(("MRN", "VEHICLE", "STATE", "SETTLED BY"), rows)])
+    columns = {"MRN": "mrn", "VEHICLE": "vehicle", "STATE": "state", "SETTLED BY": "settled_by", "FOUND": "findings"}
+    rows = [[row.get(name) or "" for name in columns.values()] for row in status["crossings"]]
+    session.show(status, [*_status_lines(status), *table([*columns], rows)])
 
 
 @recall.command()
@@ -242,6 +252,11 @@ def clear(
     if every == bool(mrns):
         raise click.UsageError("expected either MRNs or --all")
     with _signing(session) as signing:
+        if mrns and not (kept or leave_out):  # this needs no other crossing
+            signing.check(recall_id, "clear", mrns)
+            _confirm(mrns, f"Clear {len(mrns)} crossings?", yes)
+            _report(session, signing.settle(recall_id, mrns))
+            return
         status = signing.status(recall_id)
         rows = status["crossings"]
         named_rows(rows, [*mrns, *kept], "of this recall")

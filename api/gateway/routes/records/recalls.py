@@ -13,7 +13,7 @@ from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.recalls import RecalledTripPage, RecallPage, ReliancePage
 from comity._api.gateway.records.lists import listed_records, viewers_of
 from comity._api.gateway.records.periods import PeriodOrDaysDep
-from comity._api.gateway.records.recalls import RecallState, active_keys, reviewed_list
+from comity._api.gateway.records.recalls import PAGE_CROSSINGS, RecallState, active_keys, reviewed_list
 from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.gateway.records.summaries import found_by_key, visible_to
 from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
@@ -117,7 +117,8 @@ async def _starting(gateway: Gateway, caller: Principal, query: RelianceQuery) -
         "For customs and auditors. A participant's recalls are among the notes of its record. With `step`, the answer "
         "has the notes and holds that are `due` for the crossings in `among`, or is `bad_request` if the caller may "
         "not take that step. The gateway itself signs and places nothing. The fields from `list` to `all_settled` "
-        "need all crossings, so they are absent with `among`, and with any step but `close`."
+        "need all crossings, so they are absent with `among`, with any step but `close`, and if `limit` makes "
+        "several pages."
     ),
     response_model=RecallPage,
     responses={200: example({**_RECALL, **_PAGE, "next": None}), **_PROBLEMS},
@@ -131,16 +132,26 @@ async def get_recall(
     among: Annotated[
         str, Query(pattern="^[0-9A-Z,]*$", max_length=2000, description="Only these MRNs, separated by commas.")
     ] = "",
-    cursor: Annotated[str | None, Query(max_length=2048, description="Unused: one page has all crossings.")] = None,
+    cursor: Cursor = None,
+    limit: Annotated[int | None, Query(ge=1, le=PAGE_CROSSINGS, description="Without it, one page has all.")] = None,
     step: Annotated[Step | None, Query(description="What the caller is about to do.")] = None,
     hold: Annotated[bool, Query(description="With `start` or `resume`: hold even the trucks that were freed.")] = False,
     leave_out: Annotated[int, Query(ge=0, description="With `close`: how many crossings may stay unreviewed.")] = 0,
+    brief: Annotated[bool, Query(description="With `close`: stop at the first open crossing, and list none.")] = False,
 ) -> Response:
-    if cursor:
-        raise Problem("bad_cursor")
+    if (cursor or limit) and (step or among):
+        raise Problem("bad_cursor" if cursor else "bad_request", "a request with step or among has no pages")
+    filters = "\n".join((gateway.config.origin, caller.id, recall_id))
+    after = bytes.fromhex(position_of(cursor or None, filters, gateway.cursors))
     state = RecallState(gateway, caller, await find_recall(gateway.pool, bytes.fromhex(recall_id)))
     mrns = [mrn for mrn in dict.fromkeys(among.split(",")) if mrn]
-    page = await state.due(step, mrns, hold, leave_out) if step else await state.read(mrns if among else None)
+    if step:
+        page = await state.due(step, mrns, hold, leave_out, brief)
+    elif cursor or limit:
+        page, following = await state.read_page(after, limit or PAGE_CROSSINGS)
+        page["next"] = None if following is None else encode_cursor(following.hex(), filters, gateway.cursors)
+    else:
+        page = await state.read(mrns if among else None)
     return json_response(page, 200, NO_STORE)
 
 

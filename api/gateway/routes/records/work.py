@@ -51,6 +51,7 @@ from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity._contracts.equipment.subjects import ledger_subject
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.listing import Task
@@ -335,6 +336,10 @@ async def _queue_rows(
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
             if row["contract"] == "registry" and (recalls := recalls_in(notes_of(record.notes), record.id)):
                 row["since_ms"] = recalls[-1].recorded_ms
+            if {each["code"] for each in row["tasks"] if each["mine"]} == {"recall_adverse"}:
+                # A note does not change the time of the record's state.
+                notes = (note for note in timeline_of(record).notes if note.authority != caller.authority)
+                row["since_ms"] = max(note.recorded_ms for note in notes if note.result == "findings")
         return rows
 
     described = await gateway.unreadable.map_batch(found_by_key(found), rows_of)

@@ -1,14 +1,15 @@
 """What relied on a signer, and the steps of a recall, with real contracts and indexes in one process."""
 
 import hashlib
-import secrets
 from contextlib import nullcontext
 
+import httpx
 import pytest
 
 from comity._api.client import recalls
-from comity._api.client.errors import UnexpectedAnswer
-from comity._api.client.recalls import RecallSigner, fetch_reliance
+from comity._api.client.errors import UnexpectedAnswer, Unreachable
+from comity._api.client.http import Client, Retry, TokenSigner
+from comity._api.client.recalls import fetch_reliance
 from comity._api.documents.attachments.kinds import PHOTO, RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
 from comity._api.gateway.config import AttachmentLimits
@@ -18,10 +19,9 @@ from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from comity._contracts.queries.reliance import END_OF_TIME_MS, Ground, RegisterEvent, other_side_view, tare_periods
 from comity._ledger.errors import Malformed, Misuse
-from comity._ledger.statement import parse_statement, sign_statement
 from comity._nodes.cli.reliance_text import reliance_csv
 from comity._nodes.cli.session import Session
-from comity._nodes.cli.statements.recalls import _status_lines
+from comity._nodes.cli.statements.recalls import _signing, _status_lines
 from comity._nodes.cli.subjects import mrn_of
 from comity._nodes.validator.indexes import log_index
 from tests.support.commands import assert_refused, run_command
@@ -46,89 +46,12 @@ from tests.support.harnesses.memory_post import (
     WHY,
     grams,
 )
+from tests.support.harnesses.recall_desk import COLLEAGUE, Desk
 from tests.support.lanes.lane_status import JPEG
+from tests.support.ledger.corridor import ORIGIN
 
-COLLEAGUE = "kz-kgd/officer-2"
 PLATE = "KZ/778ABC18"
 BASIC_RECALL_FIELDS = "id signer by authority reason list_sha256 open note_pending informed"
-
-
-class Desk:
-    """A client that reads from the gateway, and hands statements straight to the ledger."""
-
-    def __init__(self, post):
-        self.post = post
-        self.border = post.border
-        self.holds_fail = False
-        self.payloads = []
-        self.notes_until_outage = -1
-        self.border.enrol(COLLEAGUE, "customs.officer")
-
-    def _query(self, path, query, who=KZ):
-        return self.post.client(who)._query("/v1/" + path.removeprefix("/v1/"), query)
-
-    def participant(self, name):
-        return self.post.ask(f"participants/{name}")
-
-    def _set_truck_hold(self, mrn, **wanted):
-        if self.notes_until_outage == 0 or self.holds_fail:
-            raise ConnectionError
-        self.post.client()._set_truck_hold(mrn, **wanted)
-
-    def put_attachment(self, media_type, data):
-        path = f"attachments/{hashlib.sha256(data).hexdigest()}"
-        assert self.post.request("PUT", path, media_type=media_type, content=data).is_success
-
-    def submit(self, raw, wait):
-        self.notes_until_outage -= 1
-        if self.notes_until_outage == -1:
-            raise ConnectionError
-        assert self.border.take(parse_statement(raw)).name == "ACCEPTED", self.border.detail
-
-    def submit_many(self, raws, wait):
-        return [self.submit(raw, wait) for raw in raws]
-
-    def of(self, who=KZ):
-        def sign(kind, subject, payload):
-            self.payloads.append(payload)
-            claims = {"iss": who, "sub": subject, "iat_s": self.border.now_ms // 1000, "cti": secrets.token_bytes(16)}
-            return sign_statement(key_of(who), kind=kind, payload=payload, **claims)
-
-        return RecallSigner(OfficersClient(self, who), sign)
-
-    def trip(self, state="discharged", **plan):
-        return self.border.trip(self.border.declare(), state, **plan)
-
-    def confirmed_trip(self):
-        mrn = self.trip("arrived")
-        self.border.do("read", FAR, mrn, {"mass_g": grams(45), "tare_g": grams(15)})
-        return self.border.on(mrn, "discharged")
-
-    def relying(self, signer, from_ms=0, until_ms=None):
-        return {
-            row["mrn"]: row["other_side"] for row in fetch_reliance(self, signer, "", from_ms, until_ms)["crossings"]
-        }
-
-    def recall(self, mrns, signer=GATE):
-        return self.of().start(fetch_reliance(self, signer, "", 0, None), "it read low", mrns, False)["id"]
-
-    def states(self, recall):
-        return {row["mrn"]: row["state"] for row in self.of().status(recall)["crossings"]}
-
-    def queue(self, who=KZ):
-        return [row["subject"] for row in self.post.ask("work", who)["work"] if row["contract"] != "declaration"]
-
-
-class OfficersClient:
-    def __init__(self, desk, who):
-        self._desk = desk
-        self._who = who
-
-    def _query(self, path, query):
-        return self._desk._query(path, query, self._who)
-
-    def __getattr__(self, name):
-        return getattr(self._desk, name)
 
 
 @pytest.fixture
@@ -210,7 +133,7 @@ def test_resuming_sets_the_intended_holds_and_they_lead_to_the_recall(desk):
     desk.of(COLLEAGUE).resume(recall)
     assert desk.post.is_held(mrn)
     assert desk.post.ask("lanes/holds")["trucks"][0]["holds"][0]["recall"] == recall
-    desk.post.set_hold(mrn, False)
+    desk.post.ask(f"movements/{mrn}/hold", method="PUT", json={"held": False, "unsettled": True})
     assert desk.of().resume(recall)["unheld"] == []
     assert not desk.post.is_held(mrn)
     assert "may still be held" in " ".join(_status_lines(desk.of().settle(recall, [mrn])))
@@ -730,3 +653,82 @@ def test_a_client_signs_no_note_on_a_crossing_that_it_has_not_asked_about(desk):
         desk.of().settle(recall, [asked])
     desk._query = query
     assert set(desk.states(recall).values()) == {"open"}
+
+
+def movements_read(desk, monkeypatch):
+    """Return a set that collects the keys of the movements that the gateway reads from now on."""
+    pool, keys = desk.post.gateway.pool, set()
+    read = pool.records
+
+    async def counting(asked):
+        keys.update(key for key in asked if key.startswith(movement_key("")))
+        return await read(asked)
+
+    monkeypatch.setattr(pool, "records", counting)
+    return keys
+
+
+@pytest.mark.parametrize("step", [1, -1], ids=["oldest first", "newest first"])
+def test_settling_a_crossing_reads_few_others_until_it_is_the_last(desk, recall_command, monkeypatch, step):
+    *others, last = [desk.trip("sealed") for _ in range(9)][::step]
+    recall = desk.recall(None)
+    read = movements_read(desk, monkeypatch)
+
+    for mrn in others:
+        read.clear()
+        assert "still open" in recall_command("clear", recall, mrn, "--yes", status=0).stdout
+        assert len(read) <= 5
+
+    assert not desk.of().settle(recall, [last])["open"]
+
+
+def test_the_open_crossings_of_another_recall_keep_no_recall_open(desk):
+    mrns = [desk.trip("sealed") for _ in range(8)]
+    desk.recall(mrns, AGRO)
+    recall = desk.recall(mrns[4:])
+
+    assert desk.of().settle(recall, mrns[4:7])["open"]
+    assert not desk.of().settle(recall, mrns[7:])["open"]
+
+
+def test_a_page_of_a_recall_reads_only_its_own_crossings(desk, monkeypatch):
+    mrns = [desk.trip("sealed") for _ in range(3)]
+    recall = desk.recall(None)
+    read = movements_read(desk, monkeypatch)
+
+    first = desk._query(f"recalls/{recall}", {"limit": 2})
+    assert len(read) == 2
+    second = desk._query(f"recalls/{recall}", {"limit": 2, "cursor": first["next"]})
+
+    assert sorted(row["mrn"] for row in first["crossings"] + second["crossings"]) == sorted(mrns)
+    assert second["next"] is None
+    assert "all_settled" not in first | second
+    assert desk._query(f"recalls/{recall}", {"limit": 3})["unsigned"] == []
+
+
+def test_an_interrupted_command_says_to_repeat_it_and_leaves_out_the_query(monkeypatch, capsys):
+    def refuse(_):
+        raise httpx.ConnectError("Connection refused")
+
+    monkeypatch.setattr("comity._nodes.cli.statements.recalls.private_key", lambda _: key_of(KZ))
+    signer = TokenSigner(key_of(KZ), participant=KZ, origin=ORIGIN)
+    client = Client("http://127.0.0.1", signer=signer, retry=Retry(attempts=1), transport=httpx.MockTransport(refuse))
+
+    with pytest.raises(Unreachable) as raised, _signing(Session(client, KZ, None, as_json=False)) as signing:
+        signing.settle("0" * 64, [c.make_mrn(1)])
+
+    assert c.make_mrn(1) not in str(raised.value)
+    assert capsys.readouterr().err.count("Repeat the command") == 1
+
+
+def test_the_other_side_reads_an_adverse_result_and_waits_from_its_time(desk):
+    mrn = desk.trip()
+    recall = desk.recall([mrn])
+    desk.border.wait(4 * 3600)
+    desk.of().settle(recall, [mrn], "two tonnes more")
+
+    (crossing,) = desk.of(CN).status(recall)["crossings"]
+    (work,) = desk.post.ask("work?contract=escort", CN)["work"]
+
+    assert crossing["findings"] == "two tonnes more"
+    assert work["since_ms"] == crossing["settled_ms"]
