@@ -4,11 +4,14 @@ import pytest
 from playwright.sync_api import expect
 
 from comity._api.bridge.lane.core.holds import HELD_BY
-from comity._contracts.kernel.recall_notes import opening_note
+from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from comity._nodes.demo.lane_photos import lane_photo
 from tests.support.browser.console import go
+from tests.support.contracts.corridor import make_cn_number
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.local_gateway import local_gateway
-from tests.support.harnesses.memory_post import CN, GATE, KZ, STEPPE, box
+from tests.support.harnesses.memory_post import CN, GATE, KZ, STEPPE, WHY, box
 from tests.support.lanes.lane_status import status_of
 
 ENTER = """async (record) => {
@@ -19,8 +22,13 @@ ENTER = """async (record) => {
 
 
 @pytest.fixture
-def post(request, offline):
-    with local_gateway(getattr(request, "param", "kz-kgd")) as post:
+def escort():
+    return 8
+
+
+@pytest.fixture
+def post(request, offline, escort):
+    with local_gateway(getattr(request, "param", "kz-kgd"), IndexedPost(escort)) as post:
         yield post
         offline.goto("about:blank")
         offline.unroute_all(behavior="ignoreErrors")
@@ -30,7 +38,7 @@ def enter(page, post, who, address):
     def forward(route):
         request = route.request
         answer = post.request(request.method, request.url.partition("/v1/")[2], who, content=request.post_data_buffer)
-        route.fulfill(status=answer.status_code, body=answer.content, content_type=answer.headers["content-type"])
+        route.fulfill(status=answer.status_code, body=answer.content, content_type=answer.headers.get("content-type"))
 
     page.route("**/v1/**", forward)
     page.route(
@@ -272,6 +280,119 @@ def test_the_review_of_a_resumption_lists_the_holds_that_it_lifts_and_those_that
     expect(offline.locator("#lifted")).to_contain_text(post.border.movement(mrn).vehicle.partition("/")[2])
     expect(offline.locator("#lifted")).not_to_contain_text("It read low")
     expect(offline.locator(".review #held")).to_contain_text("It read low")
+    expect(offline.locator(".prediction")).to_contain_text("the truck stays held")
+
+
+def recalled(post, mrn, reason="It read low"):
+    """Recall a trip and hold it. Return the note that would clear it."""
+    post.border.do("registry.note", KZ, GATE, opening_note(GATE, reason, bytes(32)))
+    recall = post.border.last_statement.id_hex
+    post.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "recall": recall})
+    post.border.do("note", KZ, mrn, recalling_note(recall, mrn))
+    return citing_note(recall, settles=post.border.last_statement.id, result="satisfactory")
+
+
+def test_a_recalls_hold_is_lifted_alone_beside_a_signed_one_and_resuming_is_not_suggested(offline, post):
+    mrn = post.border.trip(post.border.declare(), "started")
+    post.border.do("note", KZ, mrn, recalled(post, mrn))
+    post.submit(post.sign("incident", mrn, code="customs_hold", note="Tip-off"))
+    enter(offline, post, KZ, f"#/movement/{mrn}")
+    expect(offline.locator("#next-step [data-action='escort.resume']")).to_be_visible()
+    expect(offline.locator("#next-step .primary")).to_have_count(0)
+    expect(offline.locator("#history")).to_contain_text("Crossing recalled")
+    expect(offline.locator("#history")).to_contain_text("Recall: Cleared")
+
+    offline.click("#hold")
+    expect(offline.locator("dialog [data-resume]")).to_be_visible()
+    offline.get_by_label("It read low").check()
+    expect(offline.locator("[data-staying]")).to_contain_text("Tip-off")
+    offline.fill("[name=hold-reason]", "Cleared")
+    offline.click("[data-confirm]")
+
+    expect(offline.locator("#held")).not_to_contain_text("It read low")
+    expect(offline.locator("a#hold")).to_have_attribute("href", f"#/sign/escort.resume/{mrn}")
+
+
+def test_the_queue_lifts_the_hold_of_an_unsettled_recall_only_on_the_officers_word(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    post.border.do("note", KZ, mrn, recalled(post, mrn, "It read high"))
+    recalled(post, mrn)
+    enter(offline, post, KZ, "#/decide")
+
+    offline.click("[data-lift-in-queue]")
+    expect(offline.locator("dialog label", has_text="It read high")).to_contain_text("has its result")
+    expect(offline.locator("dialog label", has_text="It read low")).to_contain_text("has no result")
+    offline.get_by_label("It read low").check()
+    offline.fill("[name=hold-reason]", "Reweighed")
+    expect(offline.locator("[data-confirm]")).to_be_disabled()
+    offline.check("[name=unsettled]")
+    offline.click("[data-confirm]")
+
+    expect(offline.locator("#holds")).not_to_contain_text("It read low")
+    expect(offline.locator("#holds")).to_contain_text("It read high")
+
+
+def test_the_list_says_that_it_is_not_current_and_then_offers_the_review_of_restored_holds(offline, post):
+    mrn = post.border.trip(post.border.declare(), "started")
+    post.border.do("incident", KZ, mrn, {"code": "customs_hold"})
+    post.replace_storage([])
+    post.is_lagging = True
+    enter(offline, post, KZ, "#/lanes")
+    expect(offline.locator("main")).to_contain_text("still reading the log")
+
+    post.is_lagging = False
+    expect(offline.locator("#holds")).to_contain_text("Restored from the ledger")
+    offline.click("[data-reviewed]")
+
+    expect(offline.locator("[data-reviewed]")).to_have_count(0)
+    assert post.ask("lanes/holds")["unreviewed_ms"] is None
+
+
+@pytest.mark.parametrize("escort", [NEWEST_ESCORT])
+def test_a_card_still_answers_findings_after_a_ruling_was_proposed(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    post.border.do("read", GATE, mrn, post.border.weighed(mrn, 40))
+    post.border.do("rule", KZ, mrn, {"result": "departing", "happened_ms": post.border.now_ms, **WHY})
+    post.report(status_of(mrn))
+    enter(offline, post, KZ, "#/lanes")
+    expect(offline.locator(".lane-case")).to_contain_text("ruling")
+
+    offline.click("[data-answer]")
+
+    expect(offline.locator("dialog[open]")).to_contain_text("Answer findings")
+
+
+@pytest.mark.parametrize("post", ["cn-gacc"], indirect=True)
+@pytest.mark.parametrize("escort", [NEWEST_ESCORT])
+def test_unloading_is_not_suggested_for_refused_goods(offline, post):
+    ucr = post.border.declare()
+    mrn = post.border.trip(ucr, "arrived")
+    number = {"number": make_cn_number(1)}
+    post.border.do("declaration.declare_import", CN, ucr, number)
+    post.border.do("declaration.cancel_import", CN, ucr, number | {"reason_code": "health"})
+
+    enter(offline, post, CN, f"#/movement/{mrn}")
+
+    expect(offline.locator("#next-step .decisions a").first).to_have_attribute("data-action", "escort.send_back")
+    expect(offline.locator("#next-step .primary")).to_have_count(0)
+
+
+def test_a_large_recall_is_shown_in_parts_until_the_officer_asks_for_all(offline, post):
+    post.border.do("registry.note", KZ, GATE, opening_note(GATE, "It read low", bytes(32)))
+    recall = post.border.last_statement.id_hex
+    for mrn in [post.border.trip(post.border.declare(), "sealed") for _ in range(3)]:
+        post.border.do("note", KZ, mrn, recalling_note(recall, mrn))
+    request = post.request
+    post.request = lambda method, path, *others, **body: request(
+        method, path.replace("limit=200", "limit=2") if "recalls/" in path else path, *others, **body
+    )
+
+    enter(offline, post, KZ, f"#/recall/{recall}")
+    expect(offline.locator("#recalled")).to_contain_text("in this part: 2 of 2")
+    offline.click("[data-part]")
+    expect(offline.locator("#recalled")).to_contain_text("in this part: 1 of 1")
+    offline.click("[data-show-all]")
+    expect(offline.locator("#recalled")).to_contain_text("Still open: 3 of 3")
 
 
 def test_a_lanes_own_stop_and_its_words_for_a_hold_are_shown_in_the_users_language(offline, post):

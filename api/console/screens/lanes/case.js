@@ -21,7 +21,7 @@ import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { useFleet } from "../fleet/trips.js";
 import { editDistance } from "../movement/characters.js";
 import { capitalised, holdText, MASS_KINDS, movementHeadline, openFindings } from "../movement/describe.js";
-import { HoldDelivery, holdingStep, liftingStep } from "../movement/hold.js";
+import { HoldDelivery, hasOnlyOneChoice, holdingStep, liftingStep } from "../movement/hold.js";
 import { likelyMisreadings } from "../movement/tasks.js";
 import { detailText } from "../queue/gates.js";
 import { Decision } from "../records/decision.js";
@@ -74,9 +74,12 @@ function stepFor(truck, view) {
   if (view && truck.why === "unread_equipment")
     return { kind: "escort.read", part: "equipment", label: t("task.equipment"), isSuggested: true };
   const lacksPlate = truck.why === "incomplete" && truck.detail.split(", ").includes("vehicle");
-  return isWaiting && (lacksPlate || UNIDENTIFIED.includes(truck.why))
-    ? { kind: "", label: t("lanes.identify"), isSuggested: truck.why !== "not_passed" }
-    : null;
+  if (isWaiting && (lacksPlate || UNIDENTIFIED.includes(truck.why)))
+    return { kind: "", label: t("lanes.identify"), isSuggested: truck.why !== "not_passed" };
+  // A proposed ruling takes the answer off the officer's tasks, but it can still be given.
+  const others = view && openFindings(view.record).length > 0 ? actionsOf(view).others : [];
+  const answer = others.find((each) => each.kind === "escort.answer");
+  return answer ? { kind: answer.kind, label: actionName(answer.kind), isSuggested: false } : null;
 }
 
 /** The lane says which orders are possible. One that is not keeps its place, so that no button moves. */
@@ -110,14 +113,15 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
   const { data: view } = useView(mrn);
   const { run, busy, error, result } = useAction(async (order, label) => {
     const lifting = order === "release" && view && liftingStep(view);
-    if (lifting) return onSign({ truck, mrn, ...lifting });
+    const resuming = lifting && { label: lifting.label, open: () => onSign({ truck, mrn, ...lifting }) };
+    if (resuming && hasOnlyOneChoice(view)) return resuming.open();
     const report = (outcome) => {
       const text = `${label}: ${t(`order.result.${outcome}`)}`;
       onResult(outcome === "done" ? "" : `${plateOf(truck)} · ${text}`);
       return text;
     };
     const send = async (choices) => report(await sendOrder(truck, order, choices));
-    if (order === "release") return askToLift({ holds: truck.holds, movement: mrn, sendToLane: send });
+    if (order === "release") return askToLift({ holds: truck.holds, movement: mrn, sendToLane: send, resuming });
     const outcome = await sendOrder(truck, order);
     const holding = order === "hold" && view && holdingStep(view);
     if (holding) onSign({ truck, mrn, ...holding });

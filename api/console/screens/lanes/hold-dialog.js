@@ -2,7 +2,7 @@
 
 import { LIFTING_SHA256 } from "../../../verify/tables.js";
 import { fromHex } from "../../core/bytes.js";
-import { get } from "../../core/gateway.js";
+import { get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantLabel } from "../../core/names.js";
 import { Observable, useObservable } from "../../core/observable.js";
@@ -22,7 +22,7 @@ import {
   useForm,
 } from "../../ui/index.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
-import { HOLDS_PATH, liftText, MAX_REASON_CHARS, namesText, Placements, placements } from "./hold-text.js";
+import { Doubts, HOLDS_PATH, liftText, MAX_REASON_CHARS, namesText, Placements, placements } from "./hold-text.js";
 import { giveOrder } from "./live.js";
 
 // A lifted hold leaves its list and its card, and the dialog must outlast that.
@@ -30,7 +30,10 @@ const openDialog = new Observable(/** @type {any} */ (null));
 const close = () => openDialog.set(null);
 const Done = () => html`<div><${Button} variant="primary" data-close onClick=${close}>${t("close")}<//></div>`;
 
-/** Name the `holds` by their ids, or give a `movement` for all of its own. `sendToLane` is for an unlisted one. */
+/**
+ * Name the `holds` by their ids, or give a `movement` for all of its own. `sendToLane` is for an unlisted one.
+ * `resuming` has the `label` and the `open` of the form that lifts a hold on the ledger.
+ */
 export const askToLift = (props) => openDialog.set({ title: "order.release", Body: LiftForm, props });
 export const askToRecord = (task) => openDialog.set({ title: "holds.record", Body: LiftNoteReview, props: { task } });
 /** For a hold that cannot be signed, and so has no form of its own. `place` takes the reason. */
@@ -78,67 +81,80 @@ const focus = (input) => setTimeout(() => input?.focus());
 const HoldForm = ({ place }) =>
   html`<${ReasonForm} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${(reason) => place(reason).then(close)} />`;
 
-/** Return every truck that these holds stop, with only those holds. A vehicle's hold may stop two trips. */
-const narrowed = (trucks, ids) =>
-  trucks
-    .map((truck) => ({ ...truck, holds: truck.holds.filter(({ id }) => ids.includes(id)) }))
-    .filter((truck) => truck.holds.length > 0);
-
-const idsOf = (trucks) => [...new Set(trucks.flatMap((truck) => truck.holds.map(({ id }) => id)))];
-
-/** A lane's last report may lack the newest holds on its trip. */
-async function trucksToFree({ holds, movement }) {
-  const { trucks } = await get(HOLDS_PATH);
-  const onTrip = idsOf(trucks.filter((truck) => movement && truck.movement === movement));
-  return narrowed(trucks, [...(holds ?? []), ...onTrip]);
-}
-
-/** The list is read once, so that a hold which is placed during the review stays. */
-function LiftForm({ holds, movement, sendToLane }) {
-  const { run, result: trucks, error } = useAction(() => trucksToFree({ holds, movement }));
+/** The preview is read once, so that a hold which is placed during the review stays. */
+function LiftForm({ holds, movement, sendToLane, resuming }) {
+  const {
+    run,
+    result: preview,
+    error,
+  } = useAction(() => get(query(`${HOLDS_PATH}/lift`, { movement, holds: holds?.join() })));
   useEffect(() => {
     run();
   }, []);
-  if (!trucks) return error ? html`<${ErrorNotice} error=${error} />` : html`<p aria-busy="true">…</p>`;
-  if (!trucks.length && !sendToLane) return html`<div class="stack"><p>${t("holds.gone")}</p><${Done} /></div>`;
-  const lift = async (ids, reason) => {
-    if (!ids.length) return sendToLane({ holds: holds ?? [], reason });
-    // The visit may have ended during the review, so this does not depend on the lane, which learns of it anyway.
-    await giveOrder({ order: "release", holds: ids, reason });
-  };
-  return html`<${LiftReview} listed=${trucks} lift=${lift} />`;
+  if (!preview) return error ? html`<${ErrorNotice} error=${error} />` : html`<p aria-busy="true">…</p>`;
+  if (!preview.trucks.length && !sendToLane)
+    return html`<div class="stack">${preview.current && html`<p>${t("holds.gone")}</p>`}<${Doubts} ...${preview} /><${Done} /></div>`;
+  // The visit may have ended during the review, so an order does not depend on the lane, which learns of it anyway.
+  const lift = (order) =>
+    order.holds.length ? giveOrder({ order: "release", ...order }) : sendToLane({ ...order, holds: holds ?? [] });
+  return html`<${LiftReview} preview=${preview} lift=${lift} resuming=${resuming} />`;
 }
 
-/** If several decisions hold a truck, the officer ticks those to lift. */
-function LiftReview({ listed, lift }) {
-  const choices = placements({ holds: listed.flatMap((truck) => truck.holds) });
+function NeedsResume({ holds, resuming }) {
+  const leave = () => {
+    close();
+    resuming.open();
+  };
+  const action = html`<${Button} small data-resume onClick=${leave}>${resuming.label}<//>`;
+  return html`<${Notice} tone="neutral" action=${action}><${Placements} row=${{ holds }} />${t("holds.needs_resume")}<//>`;
+}
+
+/** If the gateway offers several choices, the officer ticks those to lift. */
+function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
+  const all = [...new Map(listed.flatMap(({ holds }) => holds.map((hold) => [hold.id, hold]))).values()];
+  const signedHolds = all.filter(({ needs_resume }) => needs_resume && resuming);
+  const choices = [
+    ...Map.groupBy(
+      all.filter((hold) => !signedHolds.includes(hold)),
+      ({ choice }) => choice,
+    ).values(),
+  ];
+  const mustChoose = choices.length > 1 || signedHolds.length > 0;
   const form = useForm({});
-  const chosen = choices.filter((_, at) => choices.length === 1 || form.get(`lift-${at}`));
-  const ids = chosen.flatMap((each) => each.ids);
-  const trucks = narrowed(listed, ids);
+  const chosen = choices.filter((_, at) => !mustChoose || form.get(`lift-${at}`)).flat();
+  const ids = chosen.map(({ id }) => id);
+  const isChosen = ({ id }) => ids.includes(id);
+  const trucks = listed.filter(({ holds }) => holds.some(isChosen));
+  const isUnsettled = chosen.some(({ recall_state }) => recall_state === "unsettled");
+  const liftFor = (reason) => lift({ holds: ids, reason, ...(isUnsettled && { unsettled: true }) });
   const [{ reason, isSigning }, setStep] = useState({ reason: "", isSigning: false });
   const [signed, setSigned] = useState(/** @type {string[] | null} */ (null));
   const by = session.value.caller?.id;
-  const alarmed = trucks.filter((truck) => truck.holds.some(({ alarm }) => alarm));
-  const mrns = [...new Set(alarmed.map(({ movement }) => movement).filter(Boolean))];
+  const alarmed = trucks.filter(({ holds }) => holds.some((hold) => hold.alarm && isChosen(hold)));
+  const mrns = alarmed.filter(({ needs_note }) => needs_note).map(({ movement }) => movement);
   const unanswered = trucks.filter(({ open_alarms }) => open_alarms.length > 0);
   if (signed)
     return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} />${unanswered.map(({ movement }) => html`<${OpenAlarm} mrn=${movement} />`)}<${Done} /></div>`;
+  const staying = (truck) => [...truck.holds.filter((hold) => !isChosen(hold)), ...truck.staying];
   const truckFacts = (truck) => html`
     <div>
       <strong>${namesText(truck)}</strong> <span class="mono small">${truck.movement}</span>
-      ${(isSigning || choices.length === 1) && html`<${Placements} row=${truck} />`}
+      ${(isSigning || !mustChoose) && html`<${Placements} row=${{ ...truck, holds: truck.holds.filter(isChosen) }} />`}
       ${truck.elsewhere && html`<p>${t("hold.elsewhere")}</p>`}
     </div>
     ${truck.open_alarms.length > 0 && html`<${OpenAlarm} mrn=${truck.movement} />`}
   `;
+  const consequence = (truck) =>
+    staying(truck).length > 0 &&
+    html`<div data-staying><${Notice} tone="warning" title=${t("hold.stays")}><p>${namesText(truck)}</p><${Placements} row=${{ holds: staying(truck) }} /><//></div>`;
   const facts = html`
+    <${Doubts} ...${preview} />
     ${alarmed.length > 0 && html`<${Notice} tone="danger">${t("hold.alarm")}<//>`}
     ${listed.length ? (chosen.length ? trucks : listed).map(truckFacts) : html`<p>${t("holds.only_lane")}</p>`}
   `;
   // The note follows the lift, so that it is never untrue. If it fails, the gateway keeps it as a task.
   const liftAndSign = async () => {
-    await lift(ids, reason);
+    await liftFor(reason);
     const notes = [];
     for (const mrn of mrns) notes.push(await signNote(mrn, by));
     setSigned(notes);
@@ -147,17 +163,29 @@ function LiftReview({ listed, lift }) {
     return html`
       <${Review} danger action=${t("order.release")} onSign=${liftAndSign} onBack=${() => setStep({ reason, isSigning: false })}>
         ${facts}
+        ${trucks.map(consequence)}
         <p><strong>${t("holds.reason")}</strong> ${reason}</p>
         ${mrns.map((mrn) => html`<${NoteSummary} mrn=${mrn} by=${by} />`)}
       <//>
     `;
-  const onSubmit = (typed) =>
-    mrns.length ? setStep({ reason: typed, isSigning: true }) : lift(ids, typed).then(close);
-  const choice = ({ why, origin }, at) =>
-    html`<${CheckboxField} form=${form} name="lift-${at}" label=${why} hint=${origin} />`;
-  const choosing = choices.length > 1 && html`<div><p>${t("holds.choose")}</p>${choices.map(choice)}</div>`;
-  const action = t(mrns.length ? "holds.continue" : "order.release");
-  return html`<${ReasonForm} label=${t("holds.reason")} action=${action} initial=${reason} disabled=${choices.length > 0 && !chosen.length} onSubmit=${onSubmit}>${facts}${choosing}<//>`;
+  const onSubmit = (typed) => (mrns.length ? setStep({ reason: typed, isSigning: true }) : liftFor(typed).then(close));
+  const choice = (holds, at) => {
+    const joined = (name) =>
+      placements({ holds })
+        .map((each) => each[name])
+        .join("; ");
+    return html`<${CheckboxField} form=${form} name="lift-${at}" label=${joined("why")} hint=${joined("origin")} />`;
+  };
+  const isIncomplete = (all.length > 0 && !chosen.length) || (isUnsettled && !form.get("unsettled"));
+  return html`
+    <${ReasonForm} label=${t("holds.reason")} action=${t(mrns.length ? "holds.continue" : "order.release")} initial=${reason} disabled=${isIncomplete} onSubmit=${onSubmit}>
+      ${facts}
+      ${signedHolds.length > 0 && html`<${NeedsResume} holds=${signedHolds} resuming=${resuming} />`}
+      ${mustChoose && choices.length > 0 && html`<div><p>${t("holds.choose")}</p>${choices.map(choice)}</div>`}
+      ${isUnsettled && html`<${CheckboxField} form=${form} name="unsettled" label=${t("holds.lift_unsettled")} hint=${t("holds.unsettled")} />`}
+      ${trucks.map(consequence)}
+    <//>
+  `;
 }
 
 function LiftNoteReview({ task }) {

@@ -5,7 +5,7 @@ import { pair, t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
-import { html } from "../../ui/index.js";
+import { html, Notice } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { capitalised } from "../movement/describe.js";
 
@@ -39,8 +39,9 @@ export function placements({ holds, alarm: state = "" }) {
   const groups = Map.groupBy(holds, (hold) => `${hold.by} ${hold.recall} ${holdCause(explaining(hold))}`);
   return [...groups.values()].map((group) => {
     const hold = explaining(group[0]);
-    const origin = [participantName(hold.by), hold.since_ms && dateTime(hold.since_ms)].filter(Boolean).join(" · ");
-    return { why: holdCause(hold, alarm), origin, recall: hold.recall, ids: group.map(({ id }) => id) };
+    const marks = [hold.restored && t("holds.restored"), hold.recall_state && t(`holds.${hold.recall_state}`)];
+    const origin = [participantName(hold.by), hold.since_ms && dateTime(hold.since_ms), ...marks];
+    return { why: holdCause(hold, alarm), origin: origin.filter(Boolean).join(" · "), recall: hold.recall };
   });
 }
 
@@ -49,6 +50,11 @@ export const Placements = ({ row }) =>
     ({ why, origin, recall }) =>
       html`<p>${recall ? html`<a href=${href("recall", recall)}>${why}</a>` : why}<br /><span class="small muted">${origin}</span></p>`,
   );
+
+/** What a list of holds, or the preview of a lift, may lack. */
+export const Doubts = ({ complete, current }) =>
+  !complete &&
+  html`<${Notice} tone=${current ? "warning" : "danger"}>${t(current ? "holds.incomplete" : "holds.not_current")}<//>`;
 
 export const liftText = ({ by, lifted_ms, reason }) =>
   [pair(t("holds.lifted_by"), participantName(by)), dateTime(lifted_ms), givenReason(reason)].join(" · ");

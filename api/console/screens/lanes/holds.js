@@ -2,14 +2,26 @@
 
 import { useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
-import { query } from "../../core/gateway.js";
+import { query, request } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { href } from "../../core/router.js";
-import { Button, Card, ErrorNotice, html, Icon, Loaded, Notice, Page, RecordLink, Table } from "../../ui/index.js";
+import {
+  ActionButton,
+  Button,
+  Card,
+  ErrorNotice,
+  html,
+  Icon,
+  Loaded,
+  Notice,
+  Page,
+  RecordLink,
+  Table,
+} from "../../ui/index.js";
 import { useIsSigned } from "../records/parts.js";
 import { askToLift, askToRecord } from "./hold-dialog.js";
-import { givenReason, HOLDS_PATH, liftText, namesText, Placements, placements } from "./hold-text.js";
+import { Doubts, givenReason, HOLDS_PATH, liftText, namesText, Placements, placements } from "./hold-text.js";
 
 const POLL_MS = 3_000;
 const LIFTED_DAYS = 366;
@@ -63,12 +75,18 @@ function Unrecorded({ task }) {
   return html`<${Line} row=${task} tone="warning" icon="pen-line" action=${action}><span>${liftText(task)}</span><//>`;
 }
 
+function RestoredHolds({ unreviewed_ms, onDone }) {
+  const confirm = () => request(query(`${HOLDS_PATH}/review`, { unreviewed_ms }), { method: "POST" }).then(onDone);
+  const action = html`<${ActionButton} small data-reviewed action=${confirm}>${t("holds.review")}<//>`;
+  return html`<${Notice} tone="warning" action=${action}>${t("holds.review.about")}<//>`;
+}
+
 /** It shows nothing while nothing is held, unless `isAlwaysShown`. `text` is a plate, container or MRN to look for. */
 export function Holds({ text = "", isAlwaysShown = false }) {
-  const { data, error } = useData(query(HOLDS_PATH, { q: text }), { every_ms: POLL_MS });
+  const { data, error, reload } = useData(query(HOLDS_PATH, { q: text }), { every_ms: POLL_MS });
   // An officer of the other side has no such list here.
   if (!data) return error?.status !== 404 && html`<${ErrorNotice} error=${error} />`;
-  const { trucks, lane_stops, unrecorded, complete } = data;
+  const { trucks, lane_stops, unrecorded, current, unreviewed_ms } = data;
   const count = trucks.length + lane_stops.flatMap(({ stops }) => stops).length;
   const history = html`<${Button} small variant="quiet" href=${href("lifted-holds")}>${t("holds.lifted")}<//>`;
   const tasks = html`
@@ -77,7 +95,7 @@ export function Holds({ text = "", isAlwaysShown = false }) {
     <//>
   `;
   const held = html`
-    <${Card} id="holds" flush title=${t("holds.title")} count=${count} actions=${history}>
+    <${Card} id="holds" flush title=${t("holds.title")} count=${current ? count : undefined} actions=${history}>
       <ul class="queue-list">
         ${trucks.map((truck) => html`<${HeldTruck} key=${truck.movement + truck.holds[0].id} truck=${truck} />`)}
         ${lane_stops.map((lane) => html`<${LaneStops} key=${lane.terminal + lane.lane} ...${lane} />`)}
@@ -85,7 +103,8 @@ export function Holds({ text = "", isAlwaysShown = false }) {
     <//>
   `;
   return html`
-    ${!complete && html`<${Notice} tone="warning">${t("holds.incomplete")}<//>`}
+    <${Doubts} ...${data} />
+    ${unreviewed_ms !== null && current && !text && html`<${RestoredHolds} unreviewed_ms=${unreviewed_ms} onDone=${reload} />`}
     ${unrecorded.length > 0 && tasks}
     ${(trucks.length > 0 || lane_stops.length > 0 || isAlwaysShown) && held}
   `;

@@ -4,11 +4,11 @@ import { useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
 import { GatewayError, get } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
-import { href } from "../../core/router.js";
+import { href, navigate } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
 import { Button, html, Notice } from "../../ui/index.js";
 import { askToLift, askWhyHeld } from "../lanes/hold-dialog.js";
-import { MAX_REASON_CHARS, namesText, Placements } from "../lanes/hold-text.js";
+import { MAX_REASON_CHARS, namesText, Placements, placements } from "../lanes/hold-text.js";
 import { instructionText, SILENT_AFTER_MS } from "../lanes/live.js";
 import { shortFormLinks } from "../records/profiles.js";
 
@@ -40,18 +40,30 @@ export function liftingStep({ record, possible, answer_first }) {
     : { kind: "escort.resume", label: t("order.release") };
 }
 
+/** The holds on a truck that signing an `event` would leave. Only this side's officers get them. */
+export const holdsKeptBy = (hold, event) => hold?.holds?.filter(({ lifted_by }) => !lifted_by.includes(event));
+
+/** Whether `resume` would lift all of a truck's holds, and there is nothing to choose. */
+export const hasOnlyOneChoice = ({ hold }) =>
+  !hold?.holds || (holdsKeptBy(hold, "resume").length === 0 && placements(hold).length === 1);
+
 export const holdTitle = ({ hold }) => hold && t("hold.title", { name: authorityName(hold.authority) });
 
+export function LiftButton({ view, ...props }) {
+  const step = liftingStep(view);
+  const address = step && href("sign", step.kind, view.subject);
+  if (step && hasOnlyOneChoice(view)) return html`<${Button} ...${props} href=${address}>${step.label}<//>`;
+  const resuming = step && { label: step.label, open: () => navigate(address) };
+  return html`<${Button} ...${props} onClick=${() => askToLift({ movement: view.subject, resuming })}>${t("order.release")}<//>`;
+}
+
 export function HoldButton({ view }) {
-  const isHeld = Boolean(view.hold);
-  if (view.isPartial || (!isHeld && view.record.phase === "closed")) return null;
-  const step = isHeld ? liftingStep(view) : holdingStep(view);
-  const label = t(isHeld ? "order.release" : "task.hold");
-  const ask = () =>
-    isHeld ? askToLift({ movement: view.subject }) : askWhyHeld((reason) => placeHold(view.subject, reason));
-  if (!step) return html`<${Button} id="hold" onClick=${ask}>${label}<//>`;
-  const address = href("sign", step.kind, view.subject, ...(isHeld ? [] : ["hold"]));
-  return html`<${Button} id="hold" href=${address}>${step.label}<//>`;
+  if (view.isPartial || (!view.hold && view.record.phase === "closed")) return null;
+  if (view.hold) return html`<${LiftButton} id="hold" view=${view} />`;
+  const step = holdingStep(view);
+  const ask = () => askWhyHeld((reason) => placeHold(view.subject, reason));
+  if (!step) return html`<${Button} id="hold" onClick=${ask}>${t("task.hold")}<//>`;
+  return html`<${Button} id="hold" href=${href("sign", step.kind, view.subject, "hold")}>${step.label}<//>`;
 }
 
 /** Which lanes have the hold. No event announces a lane's confirmation, so this asks again. */
@@ -85,7 +97,7 @@ export function HoldNotice({ view: { hold, lane_stops = [] }, view, event = "" }
   );
   if (!hold) return stops;
   const lifted = (hold.holds ?? []).filter(({ lifted_by }) => lifted_by.includes(event));
-  const kept = hold.holds?.filter((each) => !lifted.includes(each));
+  const kept = holdsKeptBy(hold, event);
   const lifting = html`<div id="lifted"><${Notice} tone="warning" title=${t("hold.lifted_by_signing")}><p>${namesText({ holds: lifted })}</p><${Placements} row=${{ holds: lifted }} /><//></div>`;
   const staying = html`
     <div id="held">

@@ -1,6 +1,6 @@
 // The page of a movement: where the truck is, what both sides have seen, and what it carries.
 
-import { getCached, preload, useSource } from "../../core/data.js";
+import { getCached, preload, recall, useSource } from "../../core/data.js";
 import { dateTime, duration, mass, money } from "../../core/format.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
@@ -24,6 +24,7 @@ import {
 import { CorridorMap, corridorOf, preloadMap, vehicleName } from "../../ui/map.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "../clearance/goods.js";
+import { refusalsOf } from "../clearance/import-steps.js";
 import { TruckImports } from "../clearance/trucks.js";
 import { mayPass } from "../fleet/pass.js";
 import { CitationNotices } from "../journeys/movement.js";
@@ -31,7 +32,7 @@ import { HoldDialog } from "../lanes/hold-dialog.js";
 import { adverseRecalls, RecallNotices, recallButton, recalledTitle } from "../recalls/parts.js";
 import { NOTE_FORMS } from "../records/notes.js";
 import { nextText } from "../records/parts.js";
-import { preloadRecord, profiles } from "../records/profiles.js";
+import { eventOf, preloadRecord, profiles, viewPath } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
 import {
   adverseText,
@@ -45,7 +46,7 @@ import {
 import { changedFindings, effectsOf, reusedSeals, voidedRulings } from "./effects.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
 import { disputeText, FORMS } from "./forms.js";
-import { HoldButton, HoldNotice, holdTitle, useInstructions } from "./hold.js";
+import { HoldButton, HoldNotice, holdsKeptBy, holdTitle, LiftButton, useInstructions } from "./hold.js";
 import { isFinished, Papers } from "./papers.js";
 import { SHORT_FORMS } from "./tasks.js";
 import { usePageVerdict, VerdictBadge, VerdictNotice } from "./verdict.js";
@@ -208,15 +209,31 @@ function stepsOfDevices({ record, tasks }) {
   return events.flat().includes("reach_border") ? [["offer"], ...events] : events;
 }
 
+/** Whether the user's side has the truck, and has refused its goods. The declarations come from the cache. */
+function hasRefusedGoods(record) {
+  const isHere = [record.custody.authority, session.value.caller?.authority].every(
+    (each) => each === record.destination,
+  );
+  return (
+    isHere &&
+    record.phase === "received" &&
+    recall(declarationsSource(record).key)?.some((each) => refusalsOf(each, record.mrn).length > 0)
+  );
+}
+
 /** The user's tasks, with one first that their side can finish alone. A new seal also answers the findings. */
 function suggested(view, awaited) {
   const isHeld = view.hold || view.record.flags?.includes("held");
   if (isHeld && view.answer_first?.length) return [["answer"]];
   if (view.hold && !view.record.summary.stopped_by) return [];
-  if (awaited.flat().every((event) => event === "reach_border")) return stepsOfDevices(view);
+  if (awaited.flat().every((event) => event === "reach_border") && !hasRefusedGoods(view.record))
+    return stepsOfDevices(view);
   // What the other side has signed already needs only this side's signature.
   const proposed = view.record.proposed_rulings.map(({ event }) => event);
   const first = [...proposed, "resume", "answer", "resolve", "rule"].find((each) => awaited.flat().includes(each));
+  // Letting a held truck go, or unloading refused goods, is offered and never suggested.
+  if (view.hold && first === "resume") return [["none", ...awaited.flat()]];
+  if (!first && hasRefusedGoods(view.record)) return [["none", "send_back", ...awaited.flat()]];
   // The other side can answer its own finding, so a joint ruling is offered and not suggested.
   const isTheirs =
     view.record.state === "disputed" &&
@@ -243,7 +260,7 @@ function About({ view, event }) {
 
 const breachText = ({ kind, subject }) => `${capitalised(word("finding", kind))} ${subject ?? ""}`;
 
-outlooks.set("escort", (after, { before, once_agreed: agreed }) => {
+outlooks.set("escort", (after, { before, once_agreed: agreed, statements = [] }) => {
   const { record } = after;
   const last = agreed ?? record;
   const isStopped = ["held", "disputed"].includes(record.state);
@@ -255,10 +272,15 @@ outlooks.set("escort", (after, { before, once_agreed: agreed }) => {
   const isConfirming = changedFindings(earlier, last).some(({ verdict }) => verdict === "confirmed");
   const isRuling = Boolean(agreed) || last.rulings.length > earlier.rulings.length;
   const voided = voidedRulings(earlier, record);
+  // The ledger does not know this side's holds, so its state alone would say that the truck goes on.
+  const kept = holdsKeptBy(recall(viewPath("escort", record.mrn))?.hold, eventOf(statements.at(-1)?.kind ?? ""));
+  const staysHeld = kept?.length > 0 && record.phase !== "closed";
   return {
-    title: isStopped ? t(`trial.${record.state}`) : undefined,
+    title: isStopped ? t(`trial.${record.state}`) : staysHeld ? t("trial.stays_held") : undefined,
     isTrouble:
-      isConfirming || [openFindings(record), voided, last.breaches, reusedSeals(earlier, last)].flat().length > 0,
+      staysHeld ||
+      isConfirming ||
+      [openFindings(record), voided, last.breaches, reusedSeals(earlier, last)].flat().length > 0,
     lines: [
       ...voided.map(({ authority }) => t("trial.voids_ruling", { name: authorityName(authority) })),
       movementHeadline(after, opened),
@@ -307,10 +329,12 @@ profiles.set("escort", {
     [
       ...documentAlerts(view.tasks).map(({ about }) => acknowledgeButton(about)),
       ...adverseRecalls(view.tasks).map(recallButton),
+      view.hold?.holds && html`<${LiftButton} small data-lift-in-queue view=${view} />`,
     ].slice(0, 1),
   headline: movementHeadline,
   turn: (view) => holdTitle(view) ?? recalledTitle(view),
   useInstructions,
+  useRelated: ({ record }) => useSource(declarationsSource(record)),
   suggested,
   purposes: {
     "purpose.report": ["read", "incident", "note", "reach_border", "control", "seen", "discrepancy"],

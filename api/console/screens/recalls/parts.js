@@ -40,13 +40,13 @@ export function choiceOf(form, rows, isChosenAtFirst) {
 }
 
 /** One review for many notes. `onSign` is given a function that shows how many are done. */
-export function BatchReview({ action, rows, danger, onSign, onBack, children }) {
+export function BatchReview({ action, rows, columns = crossingColumns(), danger, onSign, onBack, children }) {
   const [done, setDone] = useState(0);
   return html`
     <${Card}>
       <${Review} action=${action} danger=${danger} onSign=${() => onSign(setDone)} onBack=${onBack}>
         ${children}
-        ${rows.length > 0 && html`<${Table} label=${action} columns=${crossingColumns()} rows=${rows} pageSize=${5} />`}
+        ${rows.length > 0 && html`<${Table} label=${action} columns=${columns} rows=${rows} pageSize=${5} />`}
         <p role="status">${done > 0 && t("recall.progress", { n: decimal(done), total: decimal(rows.length) })}</p>
       <//>
     <//>

@@ -2,6 +2,7 @@
 
 import { useData } from "../../core/data.js";
 import { decimal } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantLabel } from "../../core/names.js";
 import { href } from "../../core/router.js";
@@ -24,9 +25,12 @@ import {
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { BatchReview, choiceOf, crossingColumns, Incomplete, periodText } from "./parts.js";
-import { closeIfDue, loadRecall, takeStep } from "./steps.js";
+import { closeIfDue, closeRecall, loadRecall, takeStep } from "./steps.js";
 
 const REFRESH_MS = 60_000;
+const PART_CROSSINGS = 200;
+// What a part of a large recall lacks.
+const UNKNOWN = { unsigned: [], unheld: [], unacknowledged: [], active_keys: [] };
 const TONES = { open: "warning", cleared: "success", adverse: "danger", settled: "neutral", void: "danger" };
 // By step: its name, what it does, and the result that its notes give.
 const STEPS = {
@@ -37,18 +41,21 @@ const STEPS = {
   acknowledge: ["recall.acknowledge", "recall.acknowledge.about"],
 };
 
+const findingsColumn = (rows) =>
+  rows.some(({ findings }) => findings) && { title: t("recall.found"), value: (row) => row.findings };
+
 function StepReview({ recall: { id, list }, step: { name, rows, note }, onSigned, onBack }) {
   const [action, about, result] = STEPS[name];
   const mrns = rows.map(({ mrn }) => mrn);
   const signAll = async (report) => {
-    if (name === "close") await closeIfDue(id, mrns);
+    if (name === "close") await closeRecall(id, mrns);
     else await takeStep(id, { step: name }, mrns, report, { ...(result && { result }), ...(note && { note }) });
     if (result) await closeIfDue(id);
     onSigned();
   };
   const leavesOut = name === "close" && rows.length > 0;
   return html`
-    <${BatchReview} action=${t(action)} rows=${rows} danger=${name === "adverse" || leavesOut} onSign=${signAll} onBack=${onBack}>
+    <${BatchReview} action=${t(action)} rows=${rows} columns=${[...crossingColumns(), findingsColumn(rows)]} danger=${name === "adverse" || leavesOut} onSign=${signAll} onBack=${onBack}>
       <p>${t(about)}</p>
       ${name === "resume" && list.hold && html`<p>${t("recall.with_holds")}</p>`}
       ${leavesOut && html`<${Notice} tone="warning">${t("recall.leaves_out", { n: decimal(rows.length) })}<//>`}
@@ -69,7 +76,7 @@ function Findings({ row, onSubmit, onClose }) {
   `;
 }
 
-function Crossings({ recall, caller, reload }) {
+function Crossings({ recall, caller, reload, more }) {
   const [step, setStep] = useState(/** @type {any} */ (null));
   const open = recall.crossings.filter(({ state }) => state === "open");
   const form = useForm({}, `escort.note/recall/${recall.id}`);
@@ -101,6 +108,7 @@ function Crossings({ recall, caller, reload }) {
       value: stateText,
       cell: (row) => html`<${Badge} tone=${TONES[row.state]}>${stateText(row)}<//>`,
     },
+    findingsColumn(recall.crossings),
     { title: t("recall.settled_by"), value: (row) => row.settled_by && participantLabel(row.settled_by) },
     { title: t("entry.time"), type: "time", value: (row) => row.settled_ms },
     maySettle && {
@@ -110,7 +118,9 @@ function Crossings({ recall, caller, reload }) {
     },
   ];
   const rowsOf = (mrns) =>
-    [...new Set(mrns)].map((mrn) => recall.crossings.find((row) => row.mrn === mrn) ?? { mrn, vehicle: "" });
+    [...new Set(mrns)].map(
+      (mrn) => recall.crossings.find((row) => row.mrn === mrn) ?? { mrn, vehicle: recall.vehicles?.[mrn] ?? "" },
+    );
   const unsigned = recall.unsigned ?? [];
   const missing = rowsOf([...unsigned, ...recall.unheld]);
   const missingText = [
@@ -118,7 +128,7 @@ function Crossings({ recall, caller, reload }) {
     recall.unheld.length > 0 && t("recall.unheld", { n: decimal(recall.unheld.length) }),
   ];
   const actions = html`
-    ${isOwn && recall.open && recall.list && html`<${Button} small data-add href=${href("add-to-recall", recall.id)}>${t("recall.add")}<//>`}
+    ${isOwn && recall.open && recall.list !== null && html`<${Button} small data-add href=${href("add-to-recall", recall.id)}>${t("recall.add")}<//>`}
     ${maySettle && html`${buttons}${button("clear", chosen, { variant: "primary", disabled: !chosen.length })}`}
     ${isOwn && recall.open && recall.all_settled && button("close", rowsOf(recall.unreviewed))}
   `;
@@ -129,8 +139,8 @@ function Crossings({ recall, caller, reload }) {
   return html`
     ${mustAcknowledge && html`<${Notice} action=${button("acknowledge", adverse)}>${t(adverse.length ? "recall.adverse_task" : "recall.acknowledge.about")}<//>`}
     ${missing.length > 0 && html`<${Notice} tone="warning" action=${isOwn && recall.open && button("resume", missing)}>${missingText.filter(Boolean).join(" ")}<//>`}
-    <${Card} id="recalled" flush title=${t("recall.still_open", { n: decimal(open.length), total: decimal(rows.length) })} actions=${actions}>
-      <${Table} label=${t("recall.title")} csv="recall" columns=${columns} rows=${rows} pageSize=${25} rowKey=${(row) => row.mrn} />
+    <${Card} id="recalled" flush title=${t(more ? "recall.open_in_part" : "recall.still_open", { n: decimal(open.length), total: decimal(rows.length) })} actions=${actions}>
+      <${Table} label=${t("recall.title")} csv="recall" columns=${columns} rows=${rows} pageSize=${25} rowKey=${(row) => row.mrn} more=${more} />
     <//>
     ${asksForFindings && html`<${Findings} row=${step.rows[0]} onSubmit=${({ note }) => setStep({ ...step, note })} onClose=${() => setStep(null)} />`}
   `;
@@ -142,10 +152,19 @@ function Unreviewed({ recall: { id, open, unreviewed } }) {
   return html`<${Notice} tone="warning" action=${action}>${text.filter(Boolean).join(" ")}<//>`;
 }
 
-export function Recall({ params: [id], caller }) {
-  const result = useData(`recall/${id}`, { load: () => loadRecall(id), every_ms: REFRESH_MS });
-  const recall = result.data;
-  if (!recall) return html`<${Page} title=${t("recall.title")}><${Loaded} result=${result} /><//>`;
+/** Reading all of a large recall is costly, so that is done only on request, and is not repeated. */
+function RecallPage({ id, caller }) {
+  const [part, setPart] = useState(/** @type {{ limit?: number, cursor?: string }} */ ({ limit: PART_CROSSINGS }));
+  const every_ms = part.limit ? REFRESH_MS : 0;
+  const result = useData(query(`recall/${id}`, part), { load: () => loadRecall(id, part), every_ms });
+  if (!result.data) return html`<${Page} title=${t("recall.title")}><${Loaded} result=${result} /><//>`;
+  const recall = { ...UNKNOWN, ...result.data };
+  const isPart = !("all_settled" in recall);
+  const showAll = html`<${Button} small data-show-all onClick=${() => setPart({})}>${t("record.show_all")}<//>`;
+  const turn = () => setPart({ limit: PART_CROSSINGS, cursor: recall.next });
+  const more =
+    isPart &&
+    html`<${Button} small data-part onClick=${turn}>${t(recall.next ? "recall.next_part" : "recall.first_part")}<//>`;
   const facts = [
     [
       t("keys.who"),
@@ -159,12 +178,15 @@ export function Recall({ params: [id], caller }) {
   return html`
     <${Page} title=${t(recall.open ? "recall.open" : "recall.closed")}>
       ${(recall.incomplete || recall.list?.incomplete) && html`<${Incomplete} />`}
-      ${!recall.list && html`<${Notice} tone="warning">${t("recall.no_list")}<//>`}
+      ${isPart && html`<${Notice} action=${showAll}>${t("recall.paged")}<//>`}
+      ${recall.list === null && html`<${Notice} tone="warning">${t("recall.no_list")}<//>`}
       ${recall.unreviewed?.length > 0 && html`<${Unreviewed} recall=${recall} />`}
       ${recall.open && recall.active_keys.length > 0 && html`<${Notice} tone="warning">${t("recall.still_signs")}<//>`}
       ${!recall.open && recall.crossings.some((row) => row.under_way) && html`<${Notice} tone="warning">${t("recall.still_held")}<//>`}
       <${Card}><${Facts} columns items=${facts} /><//>
-      <${Crossings} key=${id} recall=${recall} caller=${caller} reload=${result.reload} />
+      <${Crossings} recall=${recall} caller=${caller} reload=${result.reload} more=${more} />
     <//>
   `;
 }
+
+export const Recall = ({ params: [id], caller }) => html`<${RecallPage} key=${id} id=${id} caller=${caller} />`;

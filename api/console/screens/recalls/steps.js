@@ -103,9 +103,14 @@ export async function takeStep(id, values, mrns, onProgress, fields = {}) {
   throwIfAny(failures);
 }
 
-/** Close the recall, if the gateway says that this is due. It compares only the number of those that are left out. */
-export async function closeIfDue(id, leftOut = /** @type {string[]} */ ([])) {
-  const isAgreed = ({ due, unreviewed }) =>
-    !due.notes.length || (unreviewed ?? []).every((mrn) => leftOut.includes(mrn));
+/** After a result: close the recall, if the gateway says that this is due. */
+export async function closeIfDue(id) {
+  throwIfAny(await signDue(id, { step: "close", brief: true }, {}));
+}
+
+/** Close the recall, or fail. The gateway compares only the number of those that are left out. */
+export async function closeRecall(id, leftOut) {
+  const isAgreed = ({ open, due, unreviewed }) =>
+    !open || (due.notes.length > 0 && (unreviewed ?? []).every((mrn) => leftOut.includes(mrn)));
   throwIfAny(await signDue(id, { step: "close", leave_out: leftOut.length }, {}, isAgreed));
 }

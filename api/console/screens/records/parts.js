@@ -2,7 +2,7 @@
 
 import { lifterIn } from "../../../verify/alarms.js";
 import { authorities, countryOf } from "../../core/gateway.js";
-import { hasWord, t } from "../../core/i18n.js";
+import { hasWord, pair, t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { useObservable } from "../../core/observable.js";
 import { isUnsettled, outbox } from "../../core/outbox.js";
@@ -49,13 +49,27 @@ export const nextText = (tasks) =>
 /** @returns {[string, string]} */
 export const declarantOf = ({ declarant }) => [t("role.declarant"), participantName(declarant)];
 
-function Statement({ statement: { id, kind, iss, block_time_ms, payload } }) {
+/** The title of a note that recalls a crossing, gives its result, or acknowledges that. */
+function recallTitle(id, notes) {
+  const note = notes.find(({ statement }) => statement === id);
+  const recalling = notes.filter(({ role }) => role === "recalled_crossing");
+  if (recalling.includes(note)) return t("recall.noted");
+  const state = { satisfactory: "cleared", findings: "adverse" }[note?.result] ?? "settled";
+  if (recalling.some(({ statement }) => statement === note?.settles))
+    return pair(t("recall.title"), t(`recall.state.${state}`));
+  return (
+    recalling.some((each) => each.sha256 === note?.sha256 && each.authority !== note.authority) &&
+    t("recall.acknowledged")
+  );
+}
+
+function Statement({ statement: { id, kind, iss, block_time_ms, payload }, notes }) {
   const texts = [payload.reason, ...(payload.reasons ?? []), payload.note].filter((each) => typeof each === "string");
   const [first, ...others] = texts;
   const lifter = kind === "escort.note" && lifterIn(payload, payload.sha256?.hex ?? payload.sha256);
   return html`
     <li>
-      <${EntryLink} id=${id}><strong>${eventName(kind)}</strong><//>
+      <${EntryLink} id=${id}><strong>${recallTitle(id, notes) || eventName(kind)}</strong><//>
       <span class="small muted"><${Time} ms=${block_time_ms} /> · <span title=${iss}>${participantName(iss)}</span></span>
       ${lifter && html`<span>${t("timeline.hold_lifted", { name: participantName(lifter) })}</span>`}
       <${Reason} text=${first} code=${payload.reason_code} />
@@ -65,14 +79,14 @@ function Statement({ statement: { id, kind, iss, block_time_ms, payload } }) {
 }
 
 /** A record's statements, newest first, without automatic position reports. */
-export function History({ history }) {
+export function History({ history, notes }) {
   const [isComplete, setComplete] = useState(false);
   const all = history.filter(({ kind }) => kind !== "escort.position").reverse();
   const shown = isComplete ? all : all.slice(0, RECENT_STATEMENTS);
   const more = html`<${Button} small variant="quiet" onClick=${() => setComplete(true)}>${t("record.show_all")}<//>`;
   return html`
     <${Card} id="history" title=${t("record.history")} count=${all.length} actions=${shown.length < all.length && more}>
-      <ol class="timeline">${shown.map((statement) => html`<${Statement} key=${statement.id} statement=${statement} />`)}</ol>
+      <ol class="timeline">${shown.map((statement) => html`<${Statement} key=${statement.id} statement=${statement} notes=${notes} />`)}</ol>
     <//>
   `;
 }

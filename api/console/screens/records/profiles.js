@@ -50,6 +50,7 @@ import { actionName } from "../../core/terms.js";
  * @property {(item: any) => string} [headline] what happened, in one line and never in a participant's own words
  * @property {(view: any) => string | undefined} [turn] whom the record waits for, if its tasks do not say it
  * @property {(view: any, caller: any) => string[]} [useInstructions] live lines above the headline
+ * @property {(view: any) => unknown} [useRelated] watches the other records that `suggested` reads from the cache
  * @property {(view: any, offer: any) => boolean} [offers] whether to show a possible action
  * @property {(view: any, offer: any) => boolean} [keeps] whether a special case is still needed beside its general form
  * @property {(view: any, awaited: string[][]) => string[][]} [suggested] the events of each task, if not as it names them

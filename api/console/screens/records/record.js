@@ -81,6 +81,7 @@ function OtherActions({ view: { contract, subject }, offers, shortForms }) {
 function NextStep({ view, caller }) {
   const isSigned = useIsSigned(view.subject);
   const shortForms = caller.isOfficer ? shortFormLinks(view) : [];
+  profileOf(view.contract).useRelated?.(view);
   const { main, due, blocked, others } = actionsOf(view);
   const isFew = !due.length && others.length <= FEW_ACTIONS;
   const [buttons, folded] = isSigned ? [[], [...due, ...others]] : isFew ? [others, []] : [due, others];
@@ -133,7 +134,7 @@ function Layout({ view, action, part, caller, reload }) {
       <div class="record-body stack"><${Body} view=${view} caller=${caller} /></div>
       <div class="record-side stack">
         ${Side && html`<${Side} view=${view} caller=${caller} />`}
-        ${view.history.length > 0 && html`<${History} history=${view.history} />`}
+        ${view.history.length > 0 && html`<${History} history=${view.history} notes=${view.record.notes ?? []} />`}
       </div>
     </div>
   `;
