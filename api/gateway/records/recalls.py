@@ -262,7 +262,7 @@ class RecallState:
         """Return the `RecallPage` with what a step lacks for these crossings, or refuse the step."""
         self._check_officer(step)
         if step == "close" and brief and await self._finds_open_crossing():
-            nothing_due = {"all_settled": False, "unreviewed": None, "due": {"holds": [], "notes": []}}
+            nothing_due: dict[str, Any] = {"all_settled": False, "unreviewed": None, "due": {"holds": [], "notes": []}}
             return self._facts | {"incomplete": may_lack_records(), "next": None} | nothing_due
         self._trips.clear()  # the search has also read the trips of other recalls
         page = await self.read(None if step == "close" else mrns)

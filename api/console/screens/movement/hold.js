@@ -51,7 +51,7 @@ export const holdTitle = ({ hold }) => hold && t("hold.title", { name: authority
 
 export function LiftButton({ view, ...props }) {
   const step = liftingStep(view);
-  const address = step && href("sign", step.kind, view.subject);
+  const address = step ? href("sign", step.kind, view.subject) : "";
   if (step && hasOnlyOneChoice(view)) return html`<${Button} ...${props} href=${address}>${step.label}<//>`;
   const resuming = step && { label: step.label, open: () => navigate(address) };
   return html`<${Button} ...${props} onClick=${() => askToLift({ movement: view.subject, resuming })}>${t("order.release")}<//>`;
