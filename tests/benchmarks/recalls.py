@@ -18,7 +18,7 @@ from comity._api.gateway.config import AttachmentLimits
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import GATE
-from tests.support.harnesses.recall_desk import Desk
+from tests.support.recall_desk import RecallDesk
 
 SAMPLES = 15
 PAGE = 25
@@ -27,7 +27,7 @@ PAGE = 25
 def recall_of(stack, size):
     """Return a desk, the id of its recall of so many crossings, and their MRNs."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    desk = Desk(stack.enter_context(local_gateway(border=IndexedPost(), attachments=AttachmentLimits(folder))))
+    desk = RecallDesk(stack.enter_context(local_gateway(border=IndexedPost(), attachments=AttachmentLimits(folder))))
     mrns = [desk.trip("loaded") for _ in range(size)]
     return desk, desk.recall(mrns, GATE), mrns
 

@@ -8,7 +8,8 @@ from comity._nodes.cli.questions.lists import _lane_alerts
 
 def test_each_alert_is_one_line_and_a_trader_gets_none():
     session = mock.Mock()
-    session.client._truck_holds.return_value = {"trucks": [], "lane_stops": [], "unrecorded": [], "complete": True}
+    marks = {"complete": True, "current": True, "unreviewed_ms": None}
+    session.client._truck_holds.return_value = {"trucks": [], "lane_stops": [], "unrecorded": [], **marks}
     gates = [
         {"lane": "Exit 1", "why": why, "detail": "a\nb", "movement": "", "there": ["vehicle KZ/778ABC18"]}
         for why in ("lane_silent", "of_a_later_release")

@@ -89,7 +89,7 @@ class MemoryCommands:
         return self.requests
 
     def _truck_holds(self, _query):
-        return {"trucks": [], "lane_stops": [], "unrecorded": [], "complete": True}
+        return {"trucks": [], "lane_stops": [], "unrecorded": [], "complete": True, "unreviewed_ms": None}
 
     def run(self, who, line):
         return run_command(

@@ -46,9 +46,9 @@ from tests.support.harnesses.memory_post import (
     WHY,
     grams,
 )
-from tests.support.harnesses.recall_desk import COLLEAGUE, Desk
 from tests.support.lanes.lane_status import JPEG
 from tests.support.ledger.corridor import ORIGIN
+from tests.support.recall_desk import COLLEAGUE, RecallDesk
 
 PLATE = "KZ/778ABC18"
 BASIC_RECALL_FIELDS = "id signer by authority reason list_sha256 open note_pending informed"
@@ -61,7 +61,7 @@ def desk(request, monkeypatch, tmp_path):
     options = dict(getattr(request, "param", {}))
     border = IndexedPost(options.pop("version", NEWEST_ESCORT), **options)
     with local_gateway(border=border, attachments=AttachmentLimits(tmp_path / "files")) as post:
-        yield Desk(post)
+        yield RecallDesk(post)
 
 
 def test_only_the_other_sides_own_reading_confirms_a_crossing(desk):

@@ -11,7 +11,7 @@ from tests.support.harnesses.memory_post import FAR, GATE, KZ, grams
 COLLEAGUE = "kz-kgd/officer-2"
 
 
-class Desk:
+class RecallDesk:
     """A client that reads from the gateway, and hands statements straight to the ledger."""
 
     def __init__(self, post):
