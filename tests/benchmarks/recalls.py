@@ -9,12 +9,13 @@ import statistics
 import sys
 import tempfile
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 import structlog
 
 from comity._api.gateway.config import AttachmentLimits
+from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import GATE
@@ -27,7 +28,9 @@ PAGE = 25
 def recall_of(stack, size):
     """Return a desk, the id of its recall of so many crossings, and their MRNs."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    desk = RecallDesk(stack.enter_context(local_gateway(border=IndexedPost(), attachments=AttachmentLimits(folder))))
+    store = stack.enter_context(closing(open_checksummed(folder / "ledger")))
+    gateway = local_gateway(border=IndexedPost(store=store), attachments=AttachmentLimits(folder / "files"))
+    desk = RecallDesk(stack.enter_context(gateway))
     mrns = [desk.trip("loaded") for _ in range(size)]
     return desk, desk.recall(mrns, GATE), mrns
 
