@@ -127,7 +127,6 @@ OWN_LISTS = {
     "contracts/queries/figures/weighings.py:_PLACE_OF_STEP": "its keys are the steps of a lane",
     "contracts/queries/terminal_gaps.py:_FIELD_CHANGED": OF_ONE_PROGRAM,
     "nodes/cli/next_commands.py:_OTHER_NAMES": OF_ONE_PROGRAM,
-    "nodes/cli/statements/commands.py:_MORE_HELP": OF_ONE_PROGRAM,
     "nodes/cli/statements/tare_list.py:_RESULTS": OF_ONE_PROGRAM,
 }
 NAMES = KINDS | {kind.partition(".")[2] for kind in KINDS}
