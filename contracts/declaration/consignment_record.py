@@ -46,7 +46,7 @@ class ExportBalance:
 
 
 def consignment_of(fields: Any) -> ExportBalance:
-    """Build a Consignment from its decoded CBOR fields."""
+    """Build an ExportBalance from its decoded CBOR fields."""
     under_way, gone, earlier, *breached = fields
     return ExportBalance(
         tuple((mrn, mass_g) for mrn, mass_g in under_way),

@@ -65,7 +65,7 @@ class MessageHandlers:
     attesting: AttestationService
     further: ExtraCosignatureExchange | None
     changes: MembershipCoordinator
-    # Returns the side that we want to lead, and records the side that a peer wants; see `LeadershipTransfer.heard`.
+    # Returns the side that we want to lead, and records the side that a peer wants; see `LeadershipTransfer.received`.
     leader_side: Callable[[], str] = str
     on_leader_side: Callable[[str, str], None] = lambda *_: None
     halt_reason: Callable[[], str | None] = lambda: None

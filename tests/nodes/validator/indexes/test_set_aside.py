@@ -203,7 +203,7 @@ async def test_a_look_up_keeps_a_truck_that_it_cannot_summarise(border, monkeypa
 @pytest.mark.parametrize("query", [{}, {"vehicle": lot.PLATE}, {"due_within_s": 86_400}])
 async def test_a_list_names_a_truck_that_it_cannot_show(border, monkeypatch, query):
     play(border, *lot.TO_THE_FAR_GATE)
-    plant(monkeypatch, views, "_particulars_view", lambda *_: True)
+    plant(monkeypatch, views, "_extension_view", lambda *_: True)
     async with gateway_of(border) as ask:
         page = await ask("movements", **query)
     assert (page["movements"], page["set_aside"]) == ([], [MOVEMENT])

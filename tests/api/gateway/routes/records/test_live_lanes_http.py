@@ -22,7 +22,13 @@ async def test_an_order_reaches_its_lane_until_the_lane_has_answered(running):
         return await running.http.post("/v1/lanes/orders", headers=running.auth(OFFICER), json=given)
 
     assert (await order()).status_code == 400
-    assert (await report()).json() == {"holds": [], "current": True, "lifted": [], "orders": [], "wanted_photos": [LANE_PHOTO]}
+    assert (await report()).json() == {
+        "holds": [],
+        "current": True,
+        "lifted": [],
+        "orders": [],
+        "wanted_photos": [LANE_PHOTO],
+    }
     assert (await order(order="open")).status_code == 400
     name = (await order()).json()["id"]
     assert (await report(lane="2")).json()["orders"] == []
