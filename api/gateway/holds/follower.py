@@ -24,7 +24,8 @@ ordinary lag. After a long stop, it is not ready until it has caught up. Meanwhi
 connector that a truck is free, and marks its lists of holds. A lane takes the holds of such a list and relies on
 another gateway. Without one it stays shut, even for a pass.
 
-If its storage fails, or none of its validators answers, a gateway goes by the holds that it has.
+If its storage fails, or none of its validators answers, a gateway goes by the holds that it has. Such a gateway does
+not make up for another that is behind.
 
 ### Lost storage
 
@@ -34,8 +35,9 @@ keep it.
 
 With empty storage, or after a restore, a gateway takes over the signed holds that still stop a trip, and reads the last
 seven days of the log. Older alarms would hold today's trips. It restores each hold that no `resume`, `undo` or
-[note of a lift](#the-note-of-a-lifted-hold) has ended. The ledger does not have the other lifts, so the gateway reports
-`holds_restored` until an officer has reviewed the list, in the console or with `comity movement holds --reviewed`.
+[note of a lift](#the-note-of-a-lifted-hold) has ended. A note may concern only the tractor, so it counts once the truck
+has passed a barrier. The ledger does not have the other lifts, so the gateway reports `holds_restored` until an officer
+has reviewed the list, in the console or with `comity movement holds --reviewed`.
 """
 
 from __future__ import annotations
@@ -244,18 +246,23 @@ class LedgerHolds:
             after = reply.records[-1].position
 
     async def _first_entry_since(self, since_s: float, end: int) -> int:
-        """Search the log by halves. Entries that no validator has any more count as too old."""
-        first = 0
+        """Search the log by halves. Raises Problem until a validator has fetched the entries since that time."""
+        first, gap = 0, None
         while first < end:
             middle = (first + end) // 2
             try:
                 (entry,) = (await self._pool.committed_entries(middle, 1, end)).entries
-                is_too_old = entry.block_time_ms < since_s * 1000
             except Problem as problem:
                 if not lacks_old_entries(problem.detail):
                     raise
-                is_too_old = True
-            first, end = (middle + 1, end) if is_too_old else (first, middle)
+                first, gap = middle + 1, problem
+                continue
+            if entry.block_time_ms < since_s * 1000:
+                first, gap = middle + 1, None
+            else:
+                end = middle
+        if gap is not None:
+            raise gap
         return first
 
     async def _standing_stop(self, trip: Movement) -> list[FeedEntry]:

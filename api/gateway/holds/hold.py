@@ -52,6 +52,8 @@ from comity._contracts.escort.timeline import CLOSED
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.typed_plates import without_chinese
 
+_AT_A_BARRIER = ("offer", "accept")
+
 # Lanes pass a hold on to other gateways by its id, so that must tell its kind.
 _RECALL_HOLD: Final = "recall-"
 
@@ -181,13 +183,20 @@ def _name_at(trip: Movement, field: str, time_ms: int) -> str:
 
 
 def holds_ended_by_note(holds: Iterable[TruckHold], trip: Movement, recorded_ms: int) -> list[TruckHold]:
-    """Return the restored holds of the alarm that a note of a lift is about. Of several alarms, it may mean any."""
+    """Return the restored holds of the alarm that a note of a lift is about. Of several alarms, it may mean any.
+
+    A note does not say whether the whole truck was freed, or only its tractor. A later step at a barrier does.
+    """
+    timeline = timeline_of(trip)
+    passed_ms = max((step.recorded_ms for step in timeline.steps if step.event in _AT_A_BARRIER), default=0)
     names = [trip.plan.mrn]
-    was_closed = timeline_of(trip).phase == CLOSED and trip.since_ms <= recorded_ms
+    was_closed = timeline.phase == CLOSED and trip.since_ms <= recorded_ms
     if not was_closed:
         names += [*(_name_at(trip, field, recorded_ms) for field in ("vehicle", "trailer")), *trip.plan.containers]
     restored = (hold for hold in holds if hold.kind == "alarm" and hold.restored_s and hold.at_s * 1000 <= recorded_ms)
     ended = holds_naming(restored, names)
+    if not was_closed and any(passed_ms <= hold.at_s * 1000 for hold in ended):
+        return []
     return ended if len({(hold.by, hold.at_s) for hold in ended}) == 1 else []
 
 

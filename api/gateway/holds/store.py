@@ -73,6 +73,7 @@ class TruckHolds:
         self._notices = notices
         self._clock_s = clock_s
         self._last_read: tuple[str, HoldIndex] | None = None  # with its revision
+        self._added_since_advance: set[str] = set()  # the ids of signed holds
 
     def _revision(self) -> str:
         stored = self._notices.one(_REVISION, "holds", self._clock_s())
@@ -124,12 +125,10 @@ class TruckHolds:
         return LogPosition(stored.content["index"], stored.content.get("restored_until", 0)) if stored else None
 
     def advance(self, before: LogPosition | None, after: LogPosition) -> None:
-        """Store a position, unless the stored one is no longer `before`.
-
-        Then either another gateway has been quicker, or the storage has gone back and may lack what was just placed.
-        """
+        """Store a position, unless another gateway has been quicker, or the storage has gone back meanwhile."""
         with self._notices._transaction("notices"):
-            if self.log_position() == before:
+            added, self._added_since_advance = self._added_since_advance, set()
+            if self.log_position() == before and all(map(self.is_known, added)):
                 content = {"index": after.size, "restored_until": after.restored_until}
                 self._notices.put(_POSITION, Notice("log", "", self._clock_s(), content))
 
@@ -157,6 +156,8 @@ class TruckHolds:
                 raise Problem("overloaded", TOO_MANY_HOLDS, retry_after_ms=RETRY_AFTER_MS)
             content = {name: getattr(hold, name) for name in ("names", *_CONTENT_FIELDS)}
             self._notices.put(_HELD, Notice(hold.id, hold.by, hold.at_s, content))
+            if hold.is_signed:
+                self._added_since_advance.add(hold.id)
             # If the transaction fails, this revision is never stored, and the next call reads the holds again.
             self._last_read = self._revise(), HoldIndex([hold], index)
 

@@ -251,6 +251,7 @@ class LaneAnswer(Model):
     holds: list[LaneHold] = Field([], description="All holds of this gateway, or for a yard those on its trips.")
     lifted: list[str] = Field([], description="Those of the lane's holds that an officer has lifted.")
     current: bool = Field(True, description="If false, signed holds may be missing: take these, and stay shut.")
+    cut_off: bool = Field(False, description="Whether none of its validators answers, so that it cannot know more.")
     replaced: bool = Field(False, description="Whether the gateway has known this lane with other data.")
     orders: list[LaneOrder]
     wanted_photos: list[str]

@@ -9,6 +9,7 @@ import pytest
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.storage.interfaces import DATABASE, StorageUnavailable
 from comity._api.gateway.holds import answers, follower, store
+from comity._api.gateway.upstream.submit_results import OLD_ENTRIES_MISSING
 from comity._api.protocol.problems import Problem
 from comity._contracts.kernel.note_roles import lifting_note
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
@@ -192,6 +193,8 @@ def test_a_hold_of_over_seven_days_returns_only_if_it_still_stops_its_trip(post)
 def test_the_note_of_an_officers_lift_ends_a_restored_hold_and_that_of_a_lanes_does_not(post, lifter, is_ended):
     mrn = confirmed_alarm(post.border)
     post.border.do("note", KZ, mrn, lifting_note(lifter))
+    post.border.wait(1)
+    post.border.offer_and_accept(mrn)
 
     post.replace_storage([])
 
@@ -203,11 +206,54 @@ def test_a_note_ends_no_restored_hold_of_a_trailer_that_had_left_the_trip(post):
     mrn = confirmed_alarm(post.border)
     post.border.do("amend", KZ, mrn, {"trailer": "KZ/63RST05", **WHY})
     post.border.do("note", KZ, mrn, lifting_note(KZ))
+    post.border.wait(1)
+    post.border.offer_and_accept(mrn)
 
     post.replace_storage([])
 
     assert TRAILER in held_names(post)
     assert PLATE not in held_names(post)
+
+
+def test_a_note_ends_no_restored_hold_before_the_truck_has_passed_a_barrier(post):
+    mrn = confirmed_alarm(post.border)
+    post.border.do("note", KZ, mrn, lifting_note(KZ))
+
+    post.replace_storage([])
+
+    assert held_names(post) == {mrn, PLATE, TRAILER}
+    assert conditions(post) == ["holds_restored"]
+
+
+def test_a_page_is_read_again_if_the_storage_has_gone_back_in_its_middle(post):
+    mrn = confirmed_alarm(post.border)
+    holds, older = post.gateway.lane_board.holds, post.copy_storage()
+
+    def fail_over(*positions):
+        del holds.advance
+        post.replace_storage(older)
+        holds.advance(*positions)
+
+    holds.advance = fail_over
+
+    assert held_names(post) == {mrn, PLATE, TRAILER}
+
+
+def test_restoring_waits_for_the_entries_that_a_validator_has_not_yet_fetched(post):
+    mrn = confirmed_alarm(post.border)
+    pool, size = post.gateway.pool, post.border.chain.size
+    read = pool.committed_entries
+
+    async def read_only_new(first, *limits):
+        if first < size:
+            raise Problem("validators_unreachable", OLD_ENTRIES_MISSING)
+        return await read(first, *limits)
+
+    post.replace_storage([])
+    with mock.patch.object(pool, "committed_entries", read_only_new), pytest.raises(Problem):
+        post.follow()
+
+    assert held_names(post) == {mrn, PLATE, TRAILER}
 
 
 def test_a_note_lifts_nothing_while_the_storage_is_whole(post):

@@ -116,7 +116,7 @@ def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
                 raise error
 
     def require_current_holds() -> None:
-        if any(each.is_behind for each in reporters) and not any(each.is_current for each in reporters):
+        if any(each.is_behind for each in reporters) and not any(each.is_up_to_date for each in reporters):
             raise ClientError("its gateway is still reading the log, and does not know which trucks are held")
 
     lane.refresh_holds = refresh_holds
@@ -139,12 +139,18 @@ class StatusReporter:
         self._listed: Collection[str] = ()  # the ids of this gateway's holds
         self.error: Exception | None = None  # why the last regular report has failed
         self.is_behind = False  # whether its last answer may have lacked signed holds
+        self._is_cut_off = False  # whether it could reach no validator then
         self.peers: Sequence[StatusReporter] = (self,)
         report_to_all(lane, self.peers)
 
     @property
     def is_current(self) -> bool:
         return not self.is_behind and not has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S)
+
+    @property
+    def is_up_to_date(self) -> bool:
+        """Whether it has what a gateway that is behind may lack."""
+        return self.is_current and self._failed_ms is None and not self._is_cut_off
 
     @property
     def is_down_alone(self) -> bool:
@@ -234,6 +240,7 @@ class StatusReporter:
                 self.is_behind, self._answered_ms = False, 0
             raise
         self.is_behind = not answer.get("current", True)
+        self._is_cut_off = answer.get("cut_off", False)
         if not self.is_current or self._failed_ms is not None:
             self._reached_ms = began_ms
         self._failed_ms = None

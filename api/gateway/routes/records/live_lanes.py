@@ -111,6 +111,8 @@ async def report_lane_status(request: Request, gateway: GatewayDep, caller: OwnT
         # With a status of 503, a lane of 0.13.0 would assume an outage, and open for a pass.
         raise Problem("may_not_pass", "this gateway is still reading the log, and may lack holds")
     answer = await (take_yard_report if caller.is_yard else _take_customs_report)(gateway, caller, status)
+    if gateway.pool.best_status() is None:
+        answer["cut_off"] = True
     return json_response(answer | {"current": is_current}, 200, NO_STORE)
 
 
