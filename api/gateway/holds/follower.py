@@ -196,7 +196,9 @@ class LedgerHolds:
                 self._reading_since_s = None
                 await asyncio.sleep(_PAUSE_S)
                 with suppress(TimeoutError):
-                    await asyncio.wait_for(self._pool.finality.beyond(size), _IDLE_S)
+                    # `wait_for` would swallow the cancellation, because a shutdown also ends the wait.
+                    async with asyncio.timeout(_IDLE_S):
+                        await self._pool.finality.beyond(size)
 
     async def is_current(self, timeout_s: float | None, log_size: int | None = None) -> bool:
         """Read the log up to a size, or else as far as the validators' state, and return whether that was done in time.

@@ -12,9 +12,9 @@ import pytest
 from comity._nodes.config import load_gateway_config
 from comity._nodes.setup.outdated_settings import outdated_gateway_settings
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
-from tests.api.gateway.storage.transfer_support import GatewayStores
 from tests.nodes.setup.provisioning.node_folders_support import share_storage
 from tests.support.commands import run_command
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.validator_processes import start_gateway
 from tests.support.nodes.second_gateway import with_second_gateway
 from tests.support.waiting import wait_until
@@ -110,8 +110,8 @@ def test_the_doctor_fails_until_the_backup_is_on_another_device():
     if os.stat("/dev/shm").st_dev == os.stat(".").st_dev:
         pytest.skip("there is no second device here")
     run_command(*INIT, status=0)
-    with ExitStack() as stack:
-        GatewayStores(load_gateway_config(CONFIG).attachments, stack, 1000)
+    with local_gateway(attachments=load_gateway_config(CONFIG).attachments):
+        pass  # it has created its stores
     run_command("backup", "attachments", CONFIG.with_name("backup"), "--config", CONFIG, status=0)
     assert backup_verdict() == "failed"
     with tempfile.TemporaryDirectory(dir="/dev/shm") as other:
