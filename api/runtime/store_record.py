@@ -22,7 +22,7 @@ If a disk was not mounted, mount it. If the store is lost:
 
 | program | what to do |
 | --- | --- |
-| gateway | [Restore](#restore) it. Without a backup, run `comity backup confirm --accept-store`. |
+| gateway | [Restore](#restore) it. Without a backup, run `comity backup confirm --accept-store --config FILE`. |
 | bridge or connector | Put its backup back. Without one, remove the record that the error names. |
 
 A gateway that has restarted with an empty store deletes nothing until you have [repeated the legal

@@ -19,11 +19,13 @@ from comity._api.gateway.config import AttachmentLimits
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.local_gateway import local_gateway
-from tests.support.harnesses.memory_post import KZ
+from tests.support.harnesses.memory_post import KZ, WHY
 from tests.support.lanes.single_trucks import empty
 
 SAMPLES = 15
 RESTARTED_WITH = 1_000
+# The ledger in memory slows down with each trip, which would dominate the preparation.
+HOLDS_ON_A_TRIP = 10
 HOLD = {"code": "customs_hold"}
 
 
@@ -33,14 +35,21 @@ def next_trip(border):
     return empty(border, f"KZ/{number % 1000:03}{letters}18")
 
 
-def side_with(stack, holds):
-    """Return a function that starts a gateway which has stored so many signed holds, each on a trip of its own."""
+def side_with(stack, holds, signed):
+    """Return a function that starts a gateway with so many `holds`, after all others that were `signed` were lifted.
+
+    Executing costs more on a longer ledger in memory, so gateways are compared on ledgers of nearly the same length.
+    """
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     start = partial(local_gateway, border=IndexedPost(NEWEST_ESCORT), attachments=AttachmentLimits(folder))
     with start() as post:
         post.follow()
-        for _ in range(holds):
-            post.border.do("incident", KZ, next_trip(post.border), HOLD)
+        for number in range(0, signed, HOLDS_ON_A_TRIP):
+            mrn = next_trip(post.border)
+            for _ in range(HOLDS_ON_A_TRIP):
+                post.border.do("incident", KZ, mrn, HOLD)
+            if number >= holds:
+                post.border.do("resume", KZ, mrn, WHY)
         post.follow()
         assert len(post.gateway.lane_board.holds.all()) == holds
     return start
@@ -88,9 +97,13 @@ def main():
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.WARNING))
     restarted = (0, min(RESTARTED_WITH, sizes[1]))
     with ExitStack() as stack:
-        running = [stack.enter_context(side_with(stack, count)()) for count in sizes]
+        running = [stack.enter_context(side_with(stack, count, max(sizes))()) for count in sizes]
         report("placing a hold", sizes, medians(placing_ms, running))
-        report("a restart", restarted, medians(restarting_ms, [side_with(stack, count) for count in restarted]))
+        report(
+            "a restart",
+            restarted,
+            medians(restarting_ms, [side_with(stack, count, max(restarted)) for count in restarted]),
+        )
 
 
 if __name__ == "__main__":

@@ -38,6 +38,9 @@ seven days of the log. Older alarms would hold today's trips. It restores each h
 [note of a lift](#the-note-of-a-lifted-hold) has ended. A note may concern only the tractor, so it counts once the truck
 has passed a barrier. The ledger does not have the other lifts, so the gateway reports `holds_restored` until an officer
 has reviewed the list, in the console or with `comity movement holds --reviewed`.
+
+**A recall's holds are unsigned, so they do not return.** Place them again with `comity recall resume ID --hold`, once
+the gateway has the recall's list from its backup or from the other side.
 """
 
 from __future__ import annotations
