@@ -24,7 +24,7 @@ lifts all others, even an alarm's. The holds from closing and from confirming a 
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets the unsigned ones when it stops.
 
-A held truck gets no pass. Only this side's customs lanes still fetch it, because they are sent the holds too.
+A held truck gets no pass from this side. Only its customs lanes still fetch one, because they are sent the holds too.
 
 Holds that follow from the ledger have no limit. A side has room for 1,000 others. The last 100 places are only for
 alarms, so that a large recall cannot take them. From 900 on, the gateway reports `hold_undelivered`.
