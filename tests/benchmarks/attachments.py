@@ -29,7 +29,6 @@ from comity._api.gateway.files.storage.usage import recount_usage_sql
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.shared_storage import SharedStorage
 from comity._nodes.config import load_gateway_config
-from comity._nodes.setup.provisioning.rehearsal_network import free_ports
 from tests.api.gateway.storage.seaweed_support import PLAIN, configure_sharing, running_seaweed
 from tests.api.tables.postgres_support import running_postgres
 from tests.benchmarks.machine import describe_commit, describe_machine
@@ -93,8 +92,6 @@ def measure_start(config_path: Path, files: int) -> dict[str, float]:
 def measure(setup: str, sizes: tuple[int, int], starts: int, directory: Path) -> dict[str, object]:
     network = make_network(directory / setup, validators_per_authority=1).network
     configs = dict(zip(sizes, (each.config for each in network.gateways), strict=False))
-    for config, port in zip(configs.values(), free_ports(None, "127.0.0.1"), strict=False):
-        config.write_text(config.read_text().replace("[listen]\n", f'[listen]\nmetrics = "127.0.0.1:{port}"\n'))
     with ExitStack() as stack:
         if setup == "shared":
             postgres, seaweed = stack.enter_context(running_postgres()), stack.enter_context(running_seaweed())

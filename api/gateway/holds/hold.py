@@ -254,7 +254,7 @@ def oldest_first(holds: Iterable[TruckHold]) -> list[TruckHold]:
 
 
 def holds_lifted_by(
-    holds: Iterable[TruckHold], trip: Movement, undone: bytes | None = None, recorded_ms: int | None = None
+    holds: Sequence[TruckHold], trip: Movement, undone: bytes | None = None, recorded_ms: int | None = None
 ) -> list[TruckHold]:
     """Return the holds that this side's `resume` lifts, or else its `undo` of a statement.
 
@@ -265,6 +265,9 @@ def holds_lifted_by(
     # The vehicle's other trip may be held for a reason of its own. A hold that 0.8.0 stored has no date.
     own = (hold for hold in holds_naming(holds, [mrn, vehicle]) if hold.movement in ("", mrn))
     lifted = [hold for hold in own if hold.kind == "officer" and (hold.entry or hold.at_s)]
+    # A hold that has spread here from another trip still stands. Without its copies, it would not follow the load.
+    of_other_trips = {(hold.by, hold.at_s) for hold in holds if not hold.spread_s and hold.movement not in ("", mrn)}
+    lifted = [hold for hold in lifted if not hold.spread_s or (hold.by, hold.at_s) not in of_other_trips]
     if undone is None:
         return lifted
     placed = [hold for hold in lifted if hold.id == undone.hex()]

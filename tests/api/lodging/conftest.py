@@ -1,7 +1,7 @@
 import pytest
 
+from comity._nodes.config import load_gateway_config
 from tests.support.harnesses.connector_network import ConnectorNetwork
-from tests.support.ports import free_port
 
 
 @pytest.fixture(scope="module")
@@ -9,11 +9,6 @@ def world(tmp_path_factory):
     """A running network whose gateways serve metrics too. `metrics` has the address of every node's."""
     world = ConnectorNetwork(tmp_path_factory.mktemp("world"))
     world.metrics = [str(each.http_address) for each in world.network.validators]
-    for gateway in world.network.gateways:
-        address = f"127.0.0.1:{free_port()}"
-        world.metrics.append(address)
-        gateway.config.write_text(
-            gateway.config.read_text().replace("[listen]\n", f'[listen]\nmetrics = "{address}"\n')
-        )
+    world.metrics += [f"127.0.0.1:{load_gateway_config(each.config).metrics_port}" for each in world.network.gateways]
     with world.running():
         yield world

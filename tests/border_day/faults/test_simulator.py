@@ -114,6 +114,12 @@ def test_a_signed_hold_outlasts_each_fault_of_the_gateways(placing, fault):
     assert not any(played.stopped_needlessly)
 
 
+def test_resealing_the_next_trip_does_not_shake_off_the_hold_of_the_last():
+    story = HoldStory(0, placings=("signed elsewhere",), moves=("new trip", "reseal", "new trailer"))
+
+    assert play_hold(story).violation is None
+
+
 @pytest.mark.parametrize("bug", HOLD_BUGS)
 def test_a_planted_bug_lets_a_held_load_cross(bug):
     story = HoldStory(0, **HOLD_STORIES[bug])

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.cli.connection import connect
+from comity._nodes.config import load_gateway_config
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from tests.support.commands import run_command
 from tests.support.manual.documented_commands import processes, start_node, start_nodes, wait_until_ready
@@ -79,9 +80,7 @@ def unit_command(what, network, backups):
 
 def test_a_running_network_is_checked_backed_up_and_restored(network, processes, tmp_path):
     gateway, home = network.gateways[0], network.directory / "authorities/kz-kgd"
-    url, metrics_port = f"http://{gateway.http_address}", free_base_port()
-    text = gateway.config.read_text().replace("[listen]", f'[listen]\nmetrics = "127.0.0.1:{metrics_port}"')
-    gateway.config.write_text(text)
+    url, metrics_port = f"http://{gateway.http_address}", load_gateway_config(gateway.config).metrics_port
     start_nodes(network.directory, processes)
     wait_until_ready(str(gateway.http_address), tmp_path)
     *validators, of_gateway = map(findings, [doctor(node, 0) for node in (*network.validators, gateway)])

@@ -6,6 +6,7 @@ from typing import Annotated
 
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
+from pydantic import BaseModel
 
 from comity._api.gateway.holds.listing import list_holds
 from comity._api.gateway.holds.orders import preview_lift, record_review
@@ -70,13 +71,19 @@ async def get_lift_preview(
     return json_response(await preview_lift(gateway.holds, movement, holds.split(",")), 200, NO_STORE)
 
 
+class ReviewedHolds(BaseModel):
+    """The holds that were restored up to this time count as reviewed."""
+
+    reviewed_ms: int
+
+
 @router.post(
     "/v1/lanes/holds/review",
     operation_id="reviewRestoredHolds",
     summary="Say that the restored holds have been reviewed",
     description="For officers of this gateway's authority. It ends the condition `holds_restored`, and lifts nothing.",
-    status_code=204,
-    responses=_PROBLEMS,
+    response_model=ReviewedHolds,
+    responses={200: example({"reviewed_ms": 1}), **_PROBLEMS},
 )
 async def review_restored_holds(
     gateway: GatewayDep,
@@ -84,4 +91,4 @@ async def review_restored_holds(
     unreviewed_ms: Annotated[int, Query(ge=0, description="As in the list that you have reviewed.", examples=[1])],
 ) -> Response:
     await record_review(gateway.holds, caller.id, unreviewed_ms)
-    return Response(status_code=204, headers=NO_STORE)
+    return json_response({"reviewed_ms": unreviewed_ms}, headers=NO_STORE)
