@@ -72,6 +72,6 @@ def test_the_lanes_of_the_example_installations_lack_nothing(check_without, name
     tables = re.findall(r"(?ms)^\[lanes\.\S+\n(.*?)\n(?:\n|```)", (DOCS / name).read_text())
     assert tables
     for table in map(tomllib.loads, tables):
-        settings = {key: value for key, value in table.items() if key not in ("machine", "port", "post")}
+        settings = {key: table[key] for key in table.keys() - {"machine", "port", "post", "customs_lane"}}
         result = check_without(content=tomlkit.dumps({"lane": "1", **settings}))
         assert (result.exit_code, [need for need in Need if f"warning: {need.value}" in result.stderr]) == (0, [])
