@@ -135,6 +135,7 @@ StateCode = Literal[
     "removed",
     "halted",
     "no_validator",
+    "holds_not_current",
     "unknown",
 ]
 
