@@ -222,7 +222,7 @@ class UpgradePlan:
     def _configuring(self) -> Iterator[Step]:
         for each in self._settings or ():
             if each.comes_first:
-                yield Step("configure", f"Change a file before you install {self.release}. {each.source}: {each.text}")
+                yield Step("configure", f"Change a file before you start {self.release}. {each.source}: {each.text}")
 
     def _installing(self) -> Iterator[Step]:
         outdated = self._outdated

@@ -340,7 +340,7 @@ class LedgerHolds:
         lifter = lifter_in(payload)
         if lifter and await self._is_own(entry.statement) and TERMINAL not in await self._access.roles_of(lifter):
             on_trip = (await read_for_lanes(self._holds.index)).naming(names_since(trip, 0))
-            hold_ids = [hold.id for hold in holds_ended_by_note(on_trip, trip, entry.block_time_ms)]
+            hold_ids = [hold.id for hold in holds_ended_by_note(on_trip, trip, entry.block_time_ms, self._authority)]
             await write_for_lanes(self._holds.lift, hold_ids, lifter, at_s=entry.block_time_ms / 1000)
 
     async def _hold_for_alarm(
@@ -371,7 +371,7 @@ class LedgerHolds:
             has_ended_trip = not phases.isdisjoint((ENDED, CLOSED))
             is_released |= has_ended_trip and any(finding.recorded_ms <= recorded_ms for finding in still_open)
         first_id = alarm_hold_id(statement.id_hex, trip.plan.mrn)
-        if is_released and not await read_for_lanes(self._holds.is_known, first_id):
+        if is_released and not await read_for_lanes(self._holds.rely_on, first_id):
             names = names_since(trip, recorded_ms or _END_OF_LOG)
             at_s = recorded_ms / 1000 if recorded_ms else self._access.now_s
             closure = TruckHold(statement.id_hex, statement.iss, at_s, names, 0, "alarm")

@@ -52,8 +52,6 @@ from comity._contracts.escort.timeline import CLOSED
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.typed_plates import without_chinese
 
-_AT_A_BARRIER = ("offer", "accept")
-
 # Lanes pass a hold on to other gateways by its id, so that must tell its kind.
 _RECALL_HOLD: Final = "recall-"
 
@@ -182,13 +180,16 @@ def _name_at(trip: Movement, field: str, time_ms: int) -> str:
     return next(earlier, trip.vehicle if field == "vehicle" else timeline_of(trip).trailer) or ""
 
 
-def holds_ended_by_note(holds: Iterable[TruckHold], trip: Movement, recorded_ms: int) -> list[TruckHold]:
+def holds_ended_by_note(
+    holds: Iterable[TruckHold], trip: Movement, recorded_ms: int, authority: str
+) -> list[TruckHold]:
     """Return the restored holds of the alarm that a note of a lift is about. Of several alarms, it may mean any.
 
-    A note does not say whether the whole truck was freed, or only its tractor. A later step at a barrier does.
+    A note does not say whether more than the tractor was freed. A later step at this side's barrier does.
     """
     timeline = timeline_of(trip)
-    passed_ms = max((step.recorded_ms for step in timeline.steps if step.event in _AT_A_BARRIER), default=0)
+    own_step = "offer" if trip.plan.departure == authority else "accept"
+    passed_ms = max((step.recorded_ms for step in timeline.steps if step.event == own_step), default=0)
     names = [trip.plan.mrn]
     was_closed = timeline.phase == CLOSED and trip.since_ms <= recorded_ms
     if not was_closed:
@@ -266,8 +267,9 @@ def holds_lifted_by(
     own = (hold for hold in holds_naming(holds, [mrn, vehicle]) if hold.movement in ("", mrn))
     lifted = [hold for hold in own if hold.kind == "officer" and (hold.entry or hold.at_s)]
     # A hold that has spread here from another trip still stands. Without its copies, it would not follow the load.
-    of_other_trips = {(hold.by, hold.at_s) for hold in holds if not hold.spread_s and hold.movement not in ("", mrn)}
-    lifted = [hold for hold in lifted if not hold.spread_s or (hold.by, hold.at_s) not in of_other_trips]
+    of_other_trips = {(hold.by, hold.at_s) for hold in holds if hold.movement not in ("", mrn)}
+    of_other_trips -= {(hold.by, hold.at_s) for hold in lifted if not hold.spread_s}
+    lifted = [hold for hold in lifted if (hold.by, hold.at_s) not in of_other_trips]
     if undone is None:
         return lifted
     placed = [hold for hold in lifted if hold.id == undone.hex()]

@@ -73,7 +73,7 @@ class TruckHolds:
         self._notices = notices
         self._clock_s = clock_s
         self._last_read: tuple[str, HoldIndex] | None = None  # with its revision
-        self._added_since_advance: set[str] = set()  # the ids of signed holds
+        self._relied_on: set[str] = set()  # the ids of signed holds
 
     def _revision(self) -> str:
         stored = self._notices.one(_REVISION, "holds", self._clock_s())
@@ -127,8 +127,8 @@ class TruckHolds:
     def advance(self, before: LogPosition | None, after: LogPosition) -> None:
         """Store a position, unless another gateway has been quicker, or the storage has gone back meanwhile."""
         with self._notices._transaction("notices"):
-            added, self._added_since_advance = self._added_since_advance, set()
-            if self.log_position() == before and all(map(self.is_known, added)):
+            relied_on, self._relied_on = self._relied_on, set()
+            if self.log_position() == before and all(map(self.is_known, [*relied_on])):
                 content = {"index": after.size, "restored_until": after.restored_until}
                 self._notices.put(_POSITION, Notice("log", "", self._clock_s(), content))
 
@@ -144,11 +144,17 @@ class TruckHolds:
         """Return whether a hold is in force or was lifted."""
         return any(self._notices.one(rules, hold_id, self._clock_s()) for rules in (_HELD, _LIFTED))
 
+    def rely_on(self, hold_id: str) -> bool:
+        """Return whether a signed hold is known. The position then advances only while it is."""
+        self._relied_on.add(hold_id)
+        return self.is_known(hold_id)
+
     def add(self, hold: TruckHold) -> None:
         """Store a hold, unless it has been stored before."""
         hold = hold._replace(names=[name for name in hold.names if name][:MAX_HOLD_NAMES])
         with self._notices._transaction("notices"):
-            if not hold.names or self.is_known(hold.id):
+            is_stored = self.rely_on if hold.is_signed else self.is_known
+            if not hold.names or is_stored(hold.id):
                 return
             index = self.index()
             limit = MAX_HOLDS if hold.kind == "alarm" else MAX_ORDINARY_HOLDS
@@ -156,8 +162,6 @@ class TruckHolds:
                 raise Problem("overloaded", TOO_MANY_HOLDS, retry_after_ms=RETRY_AFTER_MS)
             content = {name: getattr(hold, name) for name in ("names", *_CONTENT_FIELDS)}
             self._notices.put(_HELD, Notice(hold.id, hold.by, hold.at_s, content))
-            if hold.is_signed:
-                self._added_since_advance.add(hold.id)
             # If the transaction fails, this revision is never stored, and the next call reads the holds again.
             self._last_read = self._revise(), HoldIndex([hold], index)
 

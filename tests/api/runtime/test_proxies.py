@@ -129,7 +129,7 @@ async def test_loopback_ignores_a_socks_proxy(running, proxied, monkeypatch, sch
             assert await client.status()
     await HttpCommand(f"{running.url}/healthz", "GET").send()
     assert "it answers" in await asyncio.to_thread(try_entry_lane, f"{running.url}/healthz")
-    source = SimpleNamespace(authority="kz-kgd", url=running.url, ca_certificate=None)
+    source = SimpleNamespace(authority="kz-kgd", url=running.url, tls_context=lambda: True)
     assert "connected to" in str(await _check_source(source))
     assert proxied == []
 

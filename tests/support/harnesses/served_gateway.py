@@ -157,6 +157,7 @@ async def running(
     where = await listening if listening.done() else await serving  # type: ignore[func-returns-value]
     assert where is not None
     await settled(made[0].pool)
+    await until(lambda: not made[0].ledger_holds.is_behind)
     url = f"http://127.0.0.1:{where.http_port}"
     metrics_url = f"http://{where.metrics_host}:{where.metrics_port}/metrics"
     async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
