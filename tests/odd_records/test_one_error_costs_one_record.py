@@ -68,7 +68,7 @@ LISTS = {
 WITHOUT_SUBJECTS = ("/v1/counts", "/v1/statistics/now", "/v1/statistics/vehicles", "/v1/fleet/obstacles")
 OTHER_ROUTES = {
     "it has its own test below": ["/v1/lanes/plates"],
-    "it lists the gateway's own holds, even without their records": ["/v1/lanes/holds"],
+    "it lists the gateway's own holds, even without their records": ["/v1/lanes/holds", "/v1/lanes/holds/lift"],
     "it reads the participants as their list does": ["/v1/terminal-gaps"],
     "they show settings": [
         "/v1/envelope-keys",
