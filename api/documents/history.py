@@ -115,7 +115,7 @@ def ruling_statements(timeline: Timeline | None) -> list[bytes]:
     """Return the ids of all statements that may be a joint ruling on a movement. One on a list has another subject."""
     if timeline is None or not timeline.rulings:
         return []
-    signed = [signature[2] for ruling in timeline.rulings for signature in ruling.signatures]
+    signed = [signature.statement for ruling in timeline.rulings for signature in ruling.signatures]
     # The record keeps fewer rulings than steps and periods of custody.
     ruled = [step.statement for step in timeline.steps if step.event == "rule" and step.statement]
     return [*signed, *ruled, *(period.statement for period in timeline.custody)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from comity._contracts.escort.record import DISPUTED, Movement
-from comity._contracts.escort.timeline import Ruling
+from comity._contracts.escort.timeline import Ruling, RulingSignature
 from comity._ledger.statement import Statement
 
 RESOLVE = "escort.resolve"
@@ -19,16 +19,16 @@ def completed_ruling(record: Movement, statement: Statement, time_ms: int) -> Ru
     """
     if record.timeline is not None:
         rulings = record.timeline.rulings
-        return rulings[-1] if rulings and rulings[-1].signatures[-1][2] == statement.id else None
+        return rulings[-1] if rulings and rulings[-1].signatures[-1].statement == statement.id else None
     if (statement.kind, statement.sub) != (RESOLVE, record.plan.mrn) or record.state == DISPUTED:
         return None
     payload: Any = statement.payload
-    signature = ("", statement.iss, statement.id, "", payload["reason"])
+    signature = RulingSignature("", statement.iss, statement.id, "", payload["reason"])
     return Ruling(payload["decision"], None, None, statement.sub, (signature,), time_ms, time_ms)
 
 
 def signers_of(ruling: Ruling) -> tuple[str, ...]:
-    return tuple(officer for _, officer, *_ in ruling.signatures)
+    return tuple(each.by for each in ruling.signatures)
 
 
 def reasons_of(ruling: Ruling) -> str:

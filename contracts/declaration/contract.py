@@ -103,6 +103,7 @@ _IMPORT_STATES = {
     additions.CANCELLED: "withdrawn, refused or recorded by mistake; its figures no longer count",
 }
 
+# Officers and systems of the authority that the record names as `home`, or as `partner`.
 _HOME = senders_on(sides.home, OFFICER, SYSTEM)
 _PARTNER = senders_on(sides.partner, OFFICER, SYSTEM)
 _LODGER = senders_on(sides.lodger, DECLARANT)

@@ -214,7 +214,7 @@ def _by_container(plan: Plan, timeline: Timeline, ucr: str, mass_g: int) -> Iter
             stowed[each.container] = stowed[each.container] - each.mass_g if each.container in plan.containers else 0
     stowed = {container: stowed_g for container, stowed_g in stowed.items() if stowed_g > 0}
     if not stowed or not stowed.keys() <= {*plan.containers}:
-        exchanged = any(change[0] == "containers" for each in timeline.amendments for change in each.changes)
+        exchanged = any(change.field == "containers" for each in timeline.amendments for change in each.changes)
         yield plan.containers[0] if len(plan.containers) == 1 and not exchanged else "", mass_g
         return
     yield from zip(stowed, apportion(mass_g, [*stowed.values()]), strict=True)

@@ -32,7 +32,9 @@ def is_dismissal(timeline: Timeline, finding: Finding) -> bool:
         excuses = finding.verdict == OF_VEHICLE or (finding.verdict == MISREAD and finding.subject != ATTESTED_TARE)
     if not excuses or finding.answered_by == BY_RULE:
         return False
-    is_joint = any(each[2] == finding.answer_statement for ruling in timeline.rulings for each in ruling.signatures)
+    is_joint = any(
+        each.statement == finding.answer_statement for ruling in timeline.rulings for each in ruling.signatures
+    )
     return not is_joint and is_about_the_goods(timeline, finding)
 
 

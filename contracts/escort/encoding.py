@@ -45,8 +45,12 @@ from comity._contracts.escort.timeline import (
     LIST_TYPES,
     NAMES,
     NO_SUPPLEMENT,
+    Amendment,
+    FieldChange,
     Part,
     Removal,
+    Ruling,
+    RulingSignature,
     Step,
     Supplement,
     Timeline,
@@ -272,7 +276,21 @@ def _encode_entry(entry: Any) -> bytes:
     """Encode an entry. The usual step, with a statement and two times of eight bytes, takes a shorter way."""
     if type(entry) is Step and entry.statement and not entry.void and min(entry[5:7]) >> 32:
         return _encode_step_start(entry[:4]) + _STEP_END.pack(b"\x58\x20", entry[4], 27, entry[5], 27, entry[6], 0)
-    return encode(tuple(entry))
+    return encode(_plain(entry) if type(entry) in (Amendment, Ruling) else tuple(entry))
+
+
+def _plain(value: Any) -> Any:
+    """The encoder takes no named tuples, and these two entries have some inside."""
+    return tuple(map(_plain, value)) if isinstance(value, tuple) else value
+
+
+def _decode_entry(kind: Any, values: tuple[Any, ...]) -> Any:
+    entry = kind(*values)
+    if kind is Amendment:
+        return entry._replace(changes=tuple(map(FieldChange._make, entry.changes)))
+    if kind is Ruling:
+        return entry._replace(signatures=tuple(map(RulingSignature._make, entry.signatures)))
+    return entry
 
 
 def _encode_list(entries: tuple[Any, ...], old: tuple[Any, ...], old_encoded: bytes) -> bytes:
@@ -288,7 +306,10 @@ def _decode_timeline(values: list[Any], encoded_supplement: bytes | None) -> Tim
     values = list(map(_as_tuples, values))
     supplement = NO_SUPPLEMENT if encoded_supplement is None else _decode_supplement(encoded_supplement)
     undo, *lists = values[_SCALAR_COUNT:]
-    entries = [tuple(kind(*each) for each in found) for kind, found in zip(LIST_TYPES.values(), lists, strict=True)]
+    entries = [
+        tuple(_decode_entry(kind, each) for each in found)
+        for kind, found in zip(LIST_TYPES.values(), lists, strict=True)
+    ]
     arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]
     return freeze(Timeline(*arguments, supplement=supplement))
 

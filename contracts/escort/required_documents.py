@@ -53,7 +53,7 @@ def _load_of(record: Movement) -> dict[str, int | None]:
 def load_changed_ms(record: Movement) -> int:
     """Return when an amendment last changed what an inspection has seen, or 0."""
     amendments = () if record.timeline is None else record.timeline.amendments
-    changed = (each for each in amendments if any(change[0] in _INSPECTED for change in each.changes))
+    changed = (each for each in amendments if any(change.field in _INSPECTED for change in each.changes))
     return max((each.happened_ms for each in changed), default=0)
 
 

@@ -161,8 +161,14 @@ class Finding(NamedTuple):
         return " ".join(filter(None, (self.kind.replace("_", " "), self.subject, values)))
 
 
+class FieldChange(NamedTuple):
+    field: str
+    old: Any
+    new: Any
+
+
 class Amendment(NamedTuple):
-    changes: tuple[tuple[str, Any, Any], ...]  # field, old value, new value
+    changes: tuple[FieldChange, ...]
     reason_code: str
     reason: str
     by: str
@@ -184,12 +190,20 @@ class Proposal(NamedTuple):
     recorded_ms: int
 
 
+class RulingSignature(NamedTuple):
+    authority: str
+    by: str
+    statement: bytes
+    reason_code: str
+    reason: str
+
+
 class Ruling(NamedTuple):
     result: str
     goods_g: int | None
     paper_sha256: bytes | None
     signed_on: str  # the MRN that is the subject of the two statements
-    signatures: tuple[tuple[str, str, bytes, str, str], ...]  # authority, officer, statement, reason code, reason
+    signatures: tuple[RulingSignature, ...]
     happened_ms: int
     recorded_ms: int
 

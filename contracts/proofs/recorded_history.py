@@ -76,7 +76,7 @@ def named_statements(record: Movement) -> list[bytes]:
         record.plan.planned_statement,
         *(each.statement for each in reversed(timeline.custody)),
     ]
-    named += [signature[2] for ruling in timeline.rulings for signature in ruling.signatures]
+    named += [signature.statement for ruling in timeline.rulings for signature in ruling.signatures]
     for entries in (
         timeline.breaches,
         timeline.steps,

@@ -63,7 +63,7 @@ def _of_movement(working: WorkingSet, statement: Statement, before: Movement, af
     event = statement.kind.removeprefix("escort.")
     if (event in ("start", "offer") or adds_goods) and has_unclear_producers(working, after, event):
         yield CHECK_PRODUCERS
-    signed = {signature[2] for ruling in timeline_of(after).rulings for signature in ruling.signatures}
+    signed = {signature.statement for ruling in timeline_of(after).rulings for signature in ruling.signatures}
     for proposal in timeline.proposals:
         if proposal.statement in signed and (withdrawal := withdrawal_of(working, proposal.by, proposal.recorded_ms)):
             yield explain_withdrawal(withdrawal, working)

@@ -98,7 +98,7 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
         for name, _, _ in amendment.changes:
             yield from classified("amendment", name)
     reasons = [each.reason_code for each in timeline.amendments]
-    reasons += [code for ruling in timeline.rulings for _, _, _, code, _ in ruling.signatures]
+    reasons += [each.reason_code for ruling in timeline.rulings for each in ruling.signatures]
     for code in filter(None, reasons):
         yield from classified("reason", code)
     for note in timeline.notes:

@@ -108,7 +108,7 @@ def _ruling(ruling: Ruling, timeline: Timeline, language: str) -> Iterator[str]:
         yield labelled(language, officer, reason or word(language, "reason", code))
     if ruling.paper_sha256 is not None:
         yield f"SHA-256 {ruling.paper_sha256.hex()}"
-    statement = ruling.signatures[-1][2]
+    statement = ruling.signatures[-1].statement
     if any((step.what, step.statement) == ("breaches_lifted", statement) for step in timeline.steps):
         yield translate(language, "timeline.breaches_lifted")
 

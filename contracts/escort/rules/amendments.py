@@ -44,6 +44,7 @@ from comity._contracts.escort.timeline import (
     TAKEN_OFF,
     VEHICLE_CHANGED,
     Amendment,
+    FieldChange,
     Lot,
     appended,
     shortened,
@@ -164,7 +165,7 @@ def _record(draft: MovementDraft, changes: tuple[tuple[str, Any, Any], ...]) -> 
     timeline, names = draft.timeline, {name for name, _, _ in changes}
     reason_code, reason = draft.reason
     amendment = Amendment(
-        changes=changes,
+        changes=tuple(map(FieldChange._make, changes)),
         reason_code=reason_code,
         reason=reason,
         by=draft.by,

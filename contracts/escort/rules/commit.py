@@ -111,7 +111,7 @@ def _returns_goods_for_health(draft: MovementDraft) -> bool:
     """Return whether the statement refuses the goods or takes some back, and gives `health` as the reason."""
     timeline, reasons = draft.timeline, [draft.payload.get("reason_code")]
     if timeline.rulings is not draft.before.rulings:
-        reasons = [reason_code for _, _, _, reason_code, _ in timeline.rulings[-1].signatures]
+        reasons = [each.reason_code for each in timeline.rulings[-1].signatures]
     if "health" not in reasons:
         return False
     refuses = any(what in (StepKind.SENT_BACK, StepKind.HANDOVER_REFUSED) for what, _ in draft.new_steps)
@@ -134,7 +134,7 @@ def number_the_load(draft: MovementDraft, *, with_seals: bool = True, mass_g: in
         and not {*record.seals_in_force()} <= {seal.id for seal in seals_in_force(draft)}
     )
     if not changed and timeline.amendments is not before.amendments:
-        changed = any(change[0] in _INSPECTED for change in timeline.amendments[-1].changes)
+        changed = any(change.field in _INSPECTED for change in timeline.amendments[-1].changes)
     if not changed and timeline.measures is not before.measures:
         old, new = before.measure(GRAMS), timeline.measure(GRAMS)
         if old is not None and new is not None:

@@ -94,6 +94,7 @@ from comity._contracts.escort.timeline import (
     CustodyPeriod,
     Proposal,
     Ruling,
+    RulingSignature,
     appended,
 )
 from comity._contracts.escort.versions import Rules, only_if
@@ -448,7 +449,8 @@ def _record_ruling(
         paper_sha256=draft.payload.get("paper_sha256"),
         signed_on="" if hides_list else signed_on,
         signatures=tuple(
-            (each.authority, each.by, each.statement, each.reason_code, each.reason) for each in signatures
+            RulingSignature(each.authority, each.by, each.statement, each.reason_code, each.reason)
+            for each in signatures
         ),
         happened_ms=draft.happened_ms,
         recorded_ms=draft.time_ms,

@@ -77,7 +77,7 @@ def is_superseded(draft: MovementDraft, finding: Finding) -> bool:
     if timeline.measure(GRAMS) is None:
         return predates_reloading(draft, finding.happened_ms // 1000)
     later: list[Amendment | Reading] = [
-        each for each in timeline.amendments if any(change[0] == "removed_g" for change in each.changes)
+        each for each in timeline.amendments if any(change.field == "removed_g" for change in each.changes)
     ]
     later += [
         each

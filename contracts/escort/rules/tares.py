@@ -148,7 +148,7 @@ def weighing_behind(draft: MovementDraft, tare: Finding) -> Weighing | None:
     if last is None:
         return None
     since = [
-        change[0] for each in timeline.amendments if each.recorded_ms > last.recorded_ms for change in each.changes
+        change.field for each in timeline.amendments if each.recorded_ms > last.recorded_ms for change in each.changes
     ]
     if last.tare_g == tare.seen and last.recorded_ms >= tare.recorded_ms:
         return Weighing(last.mass_g or 0, timeline.finding_count) if _CHANGES_GROSS.isdisjoint(since) else None

@@ -60,7 +60,7 @@ def awaits_amendment(draft: MovementDraft, finding: Finding) -> bool:
     if finding.kind == FindingKind.SEAL_UNKNOWN and (draft.before.phase == ENDED or "seals" in draft.payload):
         return False  # the seals are off, or this statement replaces them
     since = [each for each in timeline.amendments if each.recorded_ms >= finding.recorded_ms]
-    return not any(change[0] == _FIELDS[finding.kind] for each in since for change in each.changes)
+    return not any(change.field == _FIELDS[finding.kind] for each in since for change in each.changes)
 
 
 def is_contradicted(draft: MovementDraft, finding: Finding) -> bool:

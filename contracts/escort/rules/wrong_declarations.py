@@ -41,6 +41,7 @@ from comity._contracts.escort.timeline import (
     MISSING,
     TAKEN_OFF,
     Amendment,
+    FieldChange,
     Proposal,
     appended,
 )
@@ -144,7 +145,7 @@ def drop_ruled_away(draft: MovementDraft, signatures: Sequence[Proposal]) -> Non
         return
     drop_declarations(draft, leaving)
     amendment = Amendment(
-        changes=(("declarations", tuple(before_g), tuple(after_g)),),
+        changes=(FieldChange("declarations", tuple(before_g), tuple(after_g)),),
         reason_code=_DATA_ERROR,
         reason="",
         by=draft.by,

@@ -37,7 +37,7 @@ def counted_steps(timeline: Timeline, count: int | None = None, time_ms: int | N
 
     A ruling `departing` appears as `RULED_DEPARTING`, and a handover that it has annulled as `HANDOVER_ANNULLED`.
     """
-    departing = {statement for each in departing_rulings(timeline) for _, _, statement, _, _ in each.signatures}
+    departing = {each.statement for ruling in departing_rulings(timeline) for each in ruling.signatures}
     steps: list[Step] = []
     for step in timeline.steps[:count]:
         if step.void and (time_ms is None or step.void <= time_ms):

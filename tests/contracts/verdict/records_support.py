@@ -5,7 +5,17 @@ from functools import cache
 
 from comity._contracts.escort.additions import Additions
 from comity._contracts.escort.record_parts import IncidentReport
-from comity._contracts.escort.timeline import Amendment, Breach, Finding, Proposal, Reading, Ruling, Step, Supplement
+from comity._contracts.escort.timeline import (
+    Amendment,
+    Breach,
+    FieldChange,
+    Finding,
+    Proposal,
+    Reading,
+    Ruling,
+    Step,
+    Supplement,
+)
 from comity._contracts.kernel.notes import Note
 from tests.support.contracts.corridor import NUMBERS_MS, make_ucr
 from tests.support.contracts.today import NEWEST_ESCORT
@@ -66,7 +76,7 @@ def proposal(authority=HOME, event="rule"):
 
 
 def amendment(name, old="OLD", new="NEW", at=AFTER):
-    return Amendment(((name, old, new),), "checked", "", KZ, STATEMENT, at, at)
+    return Amendment((FieldChange(name, old, new),), "checked", "", KZ, STATEMENT, at, at)
 
 
 def breach(kind):
