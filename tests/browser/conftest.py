@@ -9,6 +9,7 @@ import pytest
 from playwright.sync_api import Browser, Page
 
 from tests.support.browser.console import Computers, browsing, chromium, page_without_gateway, without_gateway
+from tests.support.browser.local_console import LocalConsole, local_console
 from tests.support.harnesses.demo_network import RunningDemo
 
 
@@ -49,3 +50,10 @@ def call(browser: Browser) -> Iterator[Callable[..., list[Any]]]:
     computers = Computers(browser)
     yield without_gateway(computers)
     computers.close()
+
+
+@pytest.fixture
+def console() -> Iterator[LocalConsole]:
+    """Kazakhstan's console over a ledger in memory."""
+    with local_console() as console:
+        yield console
