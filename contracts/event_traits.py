@@ -66,6 +66,7 @@ request_invalidation refuse_invalidation invalidate attach    -       -         
 recognise refuse_recognition note retract_note                -       -         -       -       -
 suspend_recognition resume_recognition                        -       -         -       -       -
 withdraw_recognition                                          -       -         -       -       withdrawals
+free_trucks                                                   -       -         -       -       -
 declare_import                                                figures goods     -       -       -
 amend_import                                                  figures -         -       one     -
 assign_import                                                 -       -         -       one     -

@@ -269,6 +269,9 @@ class Operations:
     def _whereabouts(self, ucr: str) -> dict[str, Any]:
         return self._run(self._driver.queried(f"/v1/declarations/{exchange.segment(ucr)}/summary", {}))
 
+    def _objections(self, ucr: str) -> dict[str, Any]:
+        return self._run(self._driver.queried(f"/v1/declarations/{exchange.segment(ucr)}/objections", {}))
+
     def _view(self, contract: str, subject: str, history_from: int) -> dict[str, Any]:
         """Return a record with its next steps, its obstacles and a page of its statements."""
         path = f"/v1/view/{contract}/{exchange.segment(subject)}"

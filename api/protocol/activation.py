@@ -13,7 +13,7 @@ from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.release_history import has_version
 
 # The promises of each group need all its versions. Any mixture executes safely, and can be completed later.
-ACTIVATED_TOGETHER = ({"declaration": 6, "escort": 10, "equipment": 3},)
+ACTIVATED_TOGETHER = ({"declaration": 6, "escort": 10, "equipment": 3}, {"declaration": 7, "escort": 12})
 
 
 def versions_in(changes: Iterable[Mapping[str, Any]]) -> list[tuple[str, int]]:

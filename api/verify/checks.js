@@ -186,7 +186,7 @@ export function kindOf(file) {
   if (
     startsWith(data, tagged(6, "comity.crossing.v1")) ||
     startsWith(data, tagged(7, "comity.crossing.v2")) ||
-    [3, 4, 5].some((number) => startsWith(data, tagged(8, `comity.crossing.v${number}`)))
+    [3, 4, 5, 6].some((number) => startsWith(data, tagged(8, `comity.crossing.v${number}`)))
   )
     return "crossing";
   if (startsWith(data, tagged(2, "comity.journey.v1"))) return "journey";
@@ -944,6 +944,7 @@ export async function parseCrossing(data) {
     "comity.crossing.v3": 8,
     "comity.crossing.v4": 8,
     "comity.crossing.v5": 8,
+    "comity.crossing.v6": 8,
   };
   if (!Array.isArray(parts) || parts.length !== (lengths[parts[0]] ?? 6))
     throw new Malformed("certificate has another number of parts than its format");

@@ -11,7 +11,8 @@ export function isResolved(timeline, finding) {
   const { kind, verdict } = finding;
   if (!verdict) return false;
   if (["misread", "vehicle"].includes(verdict) || TOPICS.finding.curable.includes(kind)) return true;
-  if (kind === "mass") return isOverturned(timeline, finding) || isVerifiedCorrection(timeline, finding);
+  if (kind === "mass")
+    return [isOverturned, isVerifiedCorrection, isVerifiedLoading].some((cure) => cure(timeline, finding));
   if (kind === "excess") return wasDeclaredInTime(timeline, finding);
   return Object.hasOwn(AMENDED_FIELDS, kind) && wasRecordedSince(timeline, finding);
 }
@@ -22,18 +23,28 @@ function isOverturned({ rulings, findings }, { recorded_ms }) {
   return ruling !== null && loaded_g !== null && ruling.goods_g === loaded_g && recorded_ms <= ruling.recorded_ms;
 }
 
-function isVerifiedCorrection(
-  { supplement, findings, readings },
-  { verdict, reason_code, by, answered_by, answered_ms },
-) {
-  const hasBookedGoods = supplement.gained_g || supplement.removed.some(({ fate }) => fate === "lost");
-  if (verdict !== "confirmed" || reason_code !== "data_error" || hasBookedGoods) return false;
+function isVerifiedCorrection(timeline, finding) {
+  const { verdict, reason_code, by, answered_by } = finding;
+  if (verdict !== "confirmed" || reason_code !== "data_error") return false;
+  return agreeingWeighings(timeline, finding).some((each) => ![by, answered_by].includes(each.by));
+}
+
+function isVerifiedLoading(timeline, finding) {
+  const isOfFinding = ({ statement }) => finding.statement !== null && hex(statement) === hex(finding.statement);
+  const isLoading = timeline.readings.some((each) => each.event === "load" && isOfFinding(each));
+  const start = timeline.steps.find(({ what }) => what === "started");
+  const isBeforeStart = start !== undefined && finding.answered_ms <= start.recorded_ms;
+  const isWeighed = agreeingWeighings(timeline, finding).some(({ event }) => ["offer", "accept"].includes(event));
+  return isLoading && isBeforeStart && isWeighed;
+}
+
+function agreeingWeighings({ supplement, findings, readings }, { answered_ms }) {
+  if (supplement.gained_g || supplement.removed.some(({ fate }) => fate === "lost")) return [];
   const differing = findings
     .filter(({ kind, statement }) => kind === "mass" && statement)
     .map((each) => hex(each.statement));
-  return readings
-    .filter((each) => each.recorded_ms > answered_ms && each.goods_g !== null)
-    .some((each) => !differing.includes(hex(each.statement)) && ![by, answered_by].includes(each.by));
+  const later = readings.filter((each) => each.recorded_ms > answered_ms);
+  return later.filter((each) => each.goods_g !== null && !differing.includes(hex(each.statement)));
 }
 
 function wasDeclaredInTime({ steps, flags }, { subject, recorded_ms }) {

@@ -135,8 +135,11 @@ function* ofDocumentNotes(document) {
   const isApproval = APPROVALS.includes(document.applies_to);
   for (const [position, { result, authority }] of notes.entries()) {
     if (result !== "findings") continue;
-    const resolved = notes.slice(position + 1).some((later) => isClearance(later, authority));
-    yield* classified(isApproval ? "approval_note" : "note", result, document.subject, { resolved });
+    const clearance = notes.slice(position + 1).find((later) => isClearance(later, authority));
+    yield* classified(isApproval ? "approval_note" : "note", result, document.subject, {
+      resolved: Boolean(clearance),
+    });
+    if (clearance && !isApproval) yield* classified("set_aside", result, document.subject, { seen: clearance.by });
   }
   if (isApproval) return;
   if (notes.some(({ status }) => status === "pending")) yield* classified("note", "pending", document.subject);

@@ -97,14 +97,16 @@ export const itemsOf = (value) =>
 export const grossMassOf = (value) => contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).gross_mass_g;
 
 // Return when the destination side last got custody, or null if it never had it.
+export const lastHandover = ({ custody, destination }) =>
+  custody.findLast(({ authority }, at) => authority === destination && custody[at - 1]?.authority !== destination);
+
 export function crossedAt(timeline) {
   const { custody, destination, rulings } = timeline;
-  const isAbroad = (at) => custody[at]?.authority === destination;
-  const handover = custody.findLast((_, at) => isAbroad(at) && !isAbroad(at - 1));
+  const handover = lastHandover(timeline);
   if (!handover) return null;
   // Both sides may since have ruled that the goods never left.
   const isAnnulled = rulings.some((each) => each.result === "departing" && each.recorded_ms >= handover.recorded_ms);
-  const isAtHome = !isAbroad(custody.length - 1) && !accountOf(timeline).some(({ crossed }) => crossed);
+  const isAtHome = custody.at(-1).authority !== destination && !accountOf(timeline).some(({ crossed }) => crossed);
   return isAnnulled && isAtHome ? null : handover.happened_ms;
 }
 

@@ -1,16 +1,16 @@
 // Finds who has lifted a refusal of a truck's goods (contracts/verdict/lifted_refusals.py). Tests compare the two.
 
 import { hex } from "./cbor.js";
-import { isLot, mayHaveReloaded } from "./imports.js";
+import { isLot } from "./imports.js";
+import { haveEndedAbroad } from "./objections.js";
 import { classified } from "./remarks.js";
 import { PROCEDURE_MARKS, REFUSING, REFUSING_REASON_CODES } from "./tables.js";
 
 // Yield a notice for each statement that ends a refusal which may have stood against this truck.
-export function* ofLiftedRefusals({ mrn, timeline }, record, statements) {
-  const { predecessors = [] } = timeline.supplement.additions;
+export function* ofLiftedRefusals({ mrn }, record, statements) {
   for (const [{ payload, issuer }, before, after] of changedRefusals(record, statements)) {
     const dropped = before.filter((each) => !after.includes(each));
-    const mayHaveConcerned = before.includes(mrn) || mayHaveReloaded(record, mrn, predecessors, dropped);
+    const mayHaveConcerned = before.includes(mrn) || !haveEndedAbroad(record, dropped);
     const isLiftedForAll = !(before.length || after.length);
     if (isLiftedForAll || (mayHaveConcerned && !after.includes(mrn)))
       yield* classified("lifted_refusal", "lifted", payload.get("number"), { seen: issuer });

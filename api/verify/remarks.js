@@ -43,7 +43,7 @@ export function ofMovement(movement) {
   const { controls = [], control_count = 0 } = extension;
   const undone = new Set(steps.filter((step) => step.void).map(({ statement }) => idOf(statement)));
   const found = classified("movement", state);
-  if (timeline) found.push(...ofTimeline(state, timeline), ...ofUnwitnessed(movement));
+  if (timeline) found.push(...ofTimeline(state, timeline, extension), ...ofUnwitnessed(movement));
   else
     for (const seen of [...movement.differences, ...movement.findings])
       found.push(...classified("finding", "reported", "", { seen }));
@@ -65,7 +65,7 @@ export function ofMovement(movement) {
   return found;
 }
 
-function* ofTimeline(state, timeline) {
+function* ofTimeline(state, timeline, { corrections = [] }) {
   // A later ruling that the goods never crossed keeps the entry, and clears the flag.
   for (const { kind, subject } of timeline.breaches)
     yield* classified("breach", kind, subject, { resolved: !timeline.flags.includes("breach") });
@@ -78,6 +78,9 @@ function* ofTimeline(state, timeline) {
   yield* ofMass(timeline);
   yield* ofAllowances(timeline.supplement.additions);
   yield* ofStates(state, timeline);
+  const returns = timeline.steps.filter(({ what }) => what === "sent_back").map(({ statement }) => hex(statement));
+  for (const [statement, seen] of corrections)
+    if (returns.includes(hex(statement))) yield* classified("set_aside", "sent_back", "", { seen });
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
   if (hasLiveProposal(timeline)) yield* classified("proposal", "ruling");
   for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);

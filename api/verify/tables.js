@@ -531,6 +531,9 @@ export const DECLARATION_REPLAY = {
     "accepted correct_number": [
       "accepted"
     ],
+    "accepted free_trucks": [
+      "accepted"
+    ],
     "accepted invalidate": [
       "invalidated"
     ],
@@ -569,6 +572,9 @@ export const DECLARATION_REPLAY = {
     "cleared correct_number": [
       "cleared"
     ],
+    "cleared free_trucks": [
+      "cleared"
+    ],
     "cleared name_carrier": [
       "cleared"
     ],
@@ -587,6 +593,9 @@ export const DECLARATION_REPLAY = {
     "invalidated correct_number": [
       "invalidated"
     ],
+    "invalidated free_trucks": [
+      "invalidated"
+    ],
     "invalidated name_carrier": [
       "invalidated"
     ],
@@ -598,6 +607,9 @@ export const DECLARATION_REPLAY = {
       "released"
     ],
     "lodged attach": [
+      "lodged"
+    ],
+    "lodged free_trucks": [
       "lodged"
     ],
     "lodged invalidate": [
@@ -624,6 +636,9 @@ export const DECLARATION_REPLAY = {
     "refused correct_number": [
       "refused"
     ],
+    "refused free_trucks": [
+      "refused"
+    ],
     "refused name_carrier": [
       "refused"
     ],
@@ -642,6 +657,9 @@ export const DECLARATION_REPLAY = {
       "registered"
     ],
     "registered correct_number": [
+      "registered"
+    ],
+    "registered free_trucks": [
       "registered"
     ],
     "registered invalidate": [
@@ -668,6 +686,9 @@ export const DECLARATION_REPLAY = {
     "rejected attach": [
       "rejected"
     ],
+    "rejected free_trucks": [
+      "rejected"
+    ],
     "rejected name_carrier": [
       "rejected"
     ],
@@ -688,6 +709,9 @@ export const DECLARATION_REPLAY = {
       "released"
     ],
     "released correct_number": [
+      "released"
+    ],
+    "released free_trucks": [
       "released"
     ],
     "released invalidate": [
@@ -718,6 +742,9 @@ export const DECLARATION_REPLAY = {
       "accepted"
     ],
     "under_control correct_number": [
+      "under_control"
+    ],
+    "under_control free_trucks": [
       "under_control"
     ],
     "under_control invalidate": [
@@ -1057,6 +1084,17 @@ export const IMPORT = [
   "movements",
   "follows_refusal"
 ];
+
+export const FREEING = [
+  "freed_by",
+  "freed_objections",
+  "handover_ms",
+  "closed_by",
+  "closed_objections",
+  "last_refusal"
+];
+
+export const FREEING_PREFIX = "freeing/";
 
 export const RECOGNITION = [
   "state",
@@ -2164,7 +2202,8 @@ export const RECORD_SHAPES = {
                             "tags",
                             "weather_gains",
                             "blockages",
-                            "predecessors"
+                            "predecessors",
+                            "objections"
                           ],
                           "parts": {
                             "poor_readings": {
@@ -2230,6 +2269,12 @@ export const RECORD_SHAPES = {
                             "weather_gains": {
                               "each": {
                                 "length": 3,
+                                "parts": {}
+                              }
+                            },
+                            "objections": {
+                              "each": {
+                                "length": 2,
                                 "parts": {}
                               }
                             }
@@ -2640,6 +2685,7 @@ export const EVENTS = {
   "declaration.clear_import": "Import closed",
   "declaration.cancel_import": "Import declaration cancelled",
   "declaration.assign_import": "Trucks of an import declaration named",
+  "declaration.free_trucks": "Trucks freed after an objection",
   "declaration.lodge": "Declaration lodged",
   "declaration.register": "Declaration received",
   "declaration.reject": "Registration refused",
@@ -3191,8 +3237,25 @@ export const TOPICS = {
     "words": "remark.unassigned_import",
     "values": {
       "cancelled": "pending",
-      "under_control": "pending",
-      "reloaded": "pending"
+      "under_control": "pending"
+    },
+    "curable": []
+  },
+  "objection": {
+    "words": "remark.objection",
+    "values": {
+      "refusal": "pending",
+      "earlier": "pending",
+      "return": "pending",
+      "freed": "notice"
+    },
+    "curable": []
+  },
+  "set_aside": {
+    "words": "remark.set_aside",
+    "values": {
+      "sent_back": "notice",
+      "findings": "notice"
     },
     "curable": []
   },

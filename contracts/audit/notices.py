@@ -13,6 +13,7 @@ from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling,
 from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
 from comity._contracts.declaration.freed_trucks import ends_unlisted_refusal, freed_trucks
 from comity._contracts.declaration.import_coverage import is_import_statement
+from comity._contracts.declaration.objections import FREE_TRUCKS
 from comity._contracts.declaration.open_refusals import OPEN_REFUSAL_PREFIX
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.equipment.subjects import unescape_plate
@@ -25,12 +26,15 @@ from comity._contracts.event_traits import kinds_with
 from comity._contracts.governance.record import last_change_key
 from comity._contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TRUCK
 from comity._contracts.kernel.note_roles import lifter_in
+from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
+from comity._contracts.official_documents.record import load_document
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.terminal_steps import is_customs_lane, is_yard
 from comity._contracts.verdict.cures import is_correction
+from comity._contracts.verdict.documents import findings_with_clearances
 from comity._contracts.verdict.remark import Remark
-from comity._contracts.verdict.remarks import of_breaches
+from comity._contracts.verdict.remarks import of_breaches, undone_returns
 from comity._contracts.verdict.witnesses import unwitnessed_remarks
 from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
@@ -87,6 +91,12 @@ class NoticingWorkingSet(WorkingSet):
             notices += _of_retraction(self, statement)
         elif statement is not None and statement.kind == "escort.note":
             notices += _of_lift(self, statement)
+        elif statement is not None and statement.kind == "escort.undo":
+            notices += _of_undone_return(self, statement)
+        elif statement is not None and statement.kind == "document.note":
+            notices += _of_cleared_findings(self, statement)
+        elif statement is not None and statement.kind == FREE_TRUCKS:
+            notices.append(_of_freeing(statement))
         elif statement is not None and is_import_statement(statement.kind):
             notices += self._of_lifted_refusal(statement)
         self._earlier_export = None
@@ -209,6 +219,28 @@ def _of_lift(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
     lifter = lifter_in(statement.payload)
     if lifter and may_record_lift(working, statement.iss, lifter):
         yield Notice(Category.CORRECTIONS, "hold_lifted", statement.sub, lifter, (statement.iss,))
+
+
+def _of_undone_return(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+    record = cast(Movement, load_movement(working, statement.sub))
+    for undone in undone_returns(record):
+        if undone.statement == statement.payload["statement"]:
+            yield Notice(Category.CORRECTIONS, "return_undone", statement.sub, "", (statement.iss,), undone.reason)
+
+
+def _of_cleared_findings(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+    document = load_document(working, statement.sub)
+    for findings, clearance in findings_with_clearances(notes_of(document.notes if document else ())):
+        if clearance is not None and clearance.statement == statement.id:
+            signers = (statement.iss,)
+            yield Notice(Category.CORRECTIONS, "findings_cleared", statement.sub, findings.by, signers, clearance.text)
+
+
+def _of_freeing(statement: Statement) -> Notice:
+    payload: Any = statement.payload
+    what = "objections_closed" if payload.get("close") else "trucks_freed"
+    about, reason = payload.get("handover", ""), payload.get("note", "")
+    return Notice(Category.WITHDRAWALS, what, statement.sub, about, (statement.iss,), reason)
 
 
 def _of_retraction(working: WorkingSet, statement: Statement) -> Iterator[Notice]:

@@ -39,6 +39,7 @@ from comity._contracts.declaration.rules import (
     content,
     decisions,
     exits,
+    freeing,
     import_trucks,
     imports,
     lodging,
@@ -426,7 +427,7 @@ def _recognition(escort: Movements) -> Transitions:
 
 def _import_procedure() -> Transitions:
     control = in_order(imports.control_import, imports.keep_cancellations)
-    release = in_order(imports.release_import, imports.keep_cancellations)
+    release = in_order(imports.release_import, imports.keep_cancellations, freeing.count_refusal)
     return table(
         EventRow(
             name="declare_import",
@@ -442,6 +443,7 @@ def _import_procedure() -> Transitions:
                 imports.declaration_fits,
                 content.masses_are_possible,
                 procedures.procedure_fits_figures,
+                sealed_groups.shared_values_stay_sealed,
             ),
             effect=shared_numbers.keeping_other_exports(imports.declare_import),
             to=(additions.DECLARED,),
@@ -502,12 +504,15 @@ def _import_changes(escort: Movements) -> Transitions:
                 content.masses_are_possible,
                 procedures.procedure_fits_figures,
                 procedures.procedure_changes_expressly,
+                sealed_groups.shared_values_stay_sealed,
             ),
             effect=in_order(
                 imports.amend_import,
                 imports.keep_cancellations,
                 sealed_groups.remember_sealed_import,
+                sealed_groups.remember_sealed_number,
                 notes.note_amended_figures,
+                freeing.count_refusal,
             ),
         ),
         EventRow(
@@ -522,6 +527,9 @@ def _import_changes(escort: Movements) -> Transitions:
                 refusals.recording_refusal(has_crossed=escort.is_with_destination),
                 # Values that the figures had sealed stay sealed under this number.
                 sealed_groups.remember_sealed_import,
+                sealed_groups.remember_sealed_number,
+                # A refusal that names a truck puts the export's other trucks in doubt, until `free_trucks`.
+                freeing.count_refusal,
             ),
             to=(additions.CANCELLED,),
         ),
@@ -537,7 +545,23 @@ def _import_changes(escort: Movements) -> Transitions:
                 refusals.freed_trucks_are_listed,
                 refusals.empty_list_guard(escort.carries_declaration),
             ),
-            effect=in_order(import_trucks.assign_import, refusals.restore_receipt),
+            effect=in_order(import_trucks.assign_import, refusals.restore_receipt, freeing.count_refusal),
+        ),
+    )
+
+
+def _freeing(escort: Movements) -> Transitions:
+    return table(
+        EventRow(
+            name="free_trucks",
+            states=tuple(_STATUSES),
+            senders=_PARTNER,
+            guards=(
+                freeing.movements_record_objections,
+                freeing.signer_saw_every_objection,
+                freeing.frees_further_trucks(escort.handover_time_ms),
+            ),
+            effect=freeing.freeing_trucks(escort.handover_time_ms),
         ),
     )
 
@@ -575,7 +599,7 @@ def declaration(escort: Movements) -> Contract:
     """Return the contract, which asks `escort` about the movements of a declaration."""
     status = Machine(
         "status",
-        _up_to_release() | _new_versions(escort) | _release_and_end(escort) | _corrections(),
+        _up_to_release() | _new_versions(escort) | _release_and_end(escort) | _corrections() | _freeing(escort),
         lambda record, payload: record.status,
         Outcome.DECLARATION_TRANSITION_NOT_ALLOWED,
         _STATUSES,
@@ -600,7 +624,7 @@ def declaration(escort: Movements) -> Contract:
     )
     return Contract(
         name="declaration",
-        version=6,
+        version=7,
         title="One electronic declaration, and the other side's recognition of it",
         subject=Subject(parse_ucr, "UCR"),
         listing=deferred_listing("declaration.listing:LISTING"),

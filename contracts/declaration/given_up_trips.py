@@ -1,4 +1,4 @@
-"""The row beside an export that lists the trips which have left its goods at home. `escort` 11 writes it."""
+"""The row beside an export that lists the trips which have left its goods at home. `escort` writes it since 11."""
 
 from __future__ import annotations
 

@@ -1,7 +1,6 @@
 """Finds the importing side's adverse decisions that may concern a truck. It reports facts, and judges nothing.
 
-The verdict, the queue and the connector build on this. Version 11 of `escort` decides by it, so it must never change.
-`api/verify/imports.js` does the same.
+The connector builds on this. `escort` decides by it since version 11, so it must never change.
 """
 
 from __future__ import annotations

@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL
+from comity._contracts.declaration.additions import UNDER_CONTROL
 from comity._contracts.declaration.export_trucks import truck_count
-from comity._contracts.declaration.given_up_trips import given_up_trips
 from comity._contracts.declaration.import_conflicts import differing_numbers, has_unconfirmed_conflict
 from comity._contracts.declaration.import_coverage import (
     FIRST_ASSIGNING_VERSION,
-    awaiting_assignment,
+    import_questions,
     possible_refusals,
-    reloaded_refusals,
 )
 from comity._contracts.declaration.note_retraction import retraction_tasks
 from comity._contracts.declaration.record import CLEARED, Declaration
@@ -41,7 +39,6 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
         if not is_overtaken and ("clear" not in task.events or goods_have_left):
             yield task
     yield from retraction_tasks(record.notes, working)
-    yield from _reloading_tasks(record, working)
     if truck_count(record):
         yield from _import_tasks(record, working)
         yield from note_tasks(record.notes)
@@ -49,22 +46,9 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
         yield Task.of(["note"], record.partner, (OFFICER, SYSTEM), "shared_import_differs", about=number)
 
 
-def _reloading_tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
-    """Yield the question whether refused goods have been loaded again. It does not wait for that truck's start."""
-    if any(each.state == CANCELLED and each.movements for each in record.all_imports):
-        followed = [mrn for mrn, followers in given_up_trips(working, record.ucr).items() if followers]
-        for refusal in reloaded_refusals(record, followed)[:1]:
-            cancellation = refusal.since_statement.hex()
-            roles = (OFFICER, SYSTEM)
-            yield Task.of(
-                ["assign_import"], record.partner, roles, "reloaded", about=cancellation, detail=refusal.number
-            )
-
-
 def _import_tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
     """Yield what the partner must say before the verdicts of the export's trucks are settled."""
-    has_other_question = not set(awaiting_assignment(record)) <= set(reloaded_refusals(record, ()))
-    if has_other_question and contract_version(working, "declaration") >= FIRST_ASSIGNING_VERSION:
+    if import_questions(record) and contract_version(working, "declaration") >= FIRST_ASSIGNING_VERSION:
         yield Task.of(["assign_import"], record.partner, (OFFICER, SYSTEM))
     if any(each.state == UNDER_CONTROL for each in record.imports):
         yield Task.of(["release_import", "cancel_import"], record.partner, (OFFICER, SYSTEM))

@@ -272,5 +272,15 @@ SCHEMAS: dict[str, Schema] = {
         meaning="The partner says which trucks an import declaration concerns. This replaces any earlier list.",
     ),
     "retract_note": RETRACT_NOTE,
+    "free_trucks": Schema(
+        (
+            Field("objections", integer(0, 2**32), meaning="how many objections to the goods the signer saw"),
+            optional("handover", identifier(parse_mrn, "MRN"), "the last truck whose handover the signer saw"),
+            optional("close", boolean(), "true if later trucks cannot have those goods either"),
+            _NOTE,
+        ),
+        meaning="The partner frees the trucks that were handed over after an objection to the goods, up to this one. "
+        "Refused trucks stay refused.",
+    ),
 }
 IMPORT_EVENTS = tuple(event for event in SCHEMAS if event.endswith("_import"))

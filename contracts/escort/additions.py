@@ -106,6 +106,13 @@ class StandIn(NamedTuple):
     recorded_ms: int
 
 
+class OpenObjection(NamedTuple):
+    """The latest objection to an export's goods, if it was open when this truck was handed over."""
+
+    ucr: str
+    number: int
+
+
 class Additions(NamedTuple):
     burns_fuel: int | None = None  # by default, a manned vehicle does
     seal_count: int = 0  # as planned, or 0
@@ -129,6 +136,8 @@ class Additions(NamedTuple):
     blockages: tuple[Blockage, ...] = ()
     # Since version 11.
     predecessors: tuple[int, ...] = ()  # a `trip_tag` for each trip whose goods this truck may have loaded again
+    # Since version 12.
+    objections: tuple[OpenObjection, ...] = ()
 
     def uses_fuel(self, is_manned: bool) -> bool:
         return is_manned if self.burns_fuel is None else bool(self.burns_fuel)
@@ -149,4 +158,5 @@ ENTRY_TYPES: dict[str, Any] = {
     "witnesses": Witness,
     "container_tares": ContainerTare,
     "weather_gains": WeatherGain,
+    "objections": OpenObjection,
 }

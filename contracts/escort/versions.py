@@ -121,6 +121,14 @@ class Rules:
     signers_share_room: bool = False
     # Another document does not take the place of one with customs' adverse note (`settlement`).
     noted_documents_stay: bool = False
+    # An objection to an export's goods is recorded, and later handovers store that it is open (`objections`).
+    records_objections: bool = False
+    # A scale that outvotes a difference of over a tonne needs an officer as its second source (`second_source`).
+    large_outvote_needs_officer: bool = False
+    # A lane settles only its own pending notes (`notes`).
+    lanes_settle_own_notes: bool = False
+    # A yard's report about a closed movement awaits an officer's result (`late_reports`).
+    yards_report_late: bool = False
 
     # Plans and amendments.
 
@@ -281,7 +289,15 @@ VERSION_11 = replace(
     refusals_stay_with_goods=True,
     officer_checks_listed_producers=True,
 )
-_NEWEST_FIRST = (VERSION_11, VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
+VERSION_12 = replace(
+    VERSION_11,
+    version=12,
+    records_objections=True,
+    large_outvote_needs_officer=True,
+    lanes_settle_own_notes=True,
+    yards_report_late=True,
+)
+_NEWEST_FIRST = (VERSION_12, VERSION_11, VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
 NEWEST = _NEWEST_FIRST[0]
 _Item = TypeVar("_Item")
 

@@ -29,8 +29,8 @@ A note that an officer writes by hand in one of these forms counts as such. `com
 the reviewed list or the recall is missing. Write the answering note of the table by hand too.
 
 A suspect officer [cannot settle its crossings](docs/reference/corrections.md#settling-a-pending-note) while its own
-record has the recall's note. But it can write on that record, and push the note out with 64 pending ones, so suspend
-its key first. Certificates and the audit show a suspect's accepted notes as signed, but the recall does not count them:
+record has the recall's note. Validators refuse its notes on that record while the recall is open. Certificates and
+the audit show those that an earlier release accepted as signed, but the recall does not count them:
 
 - A crossing that the suspect has settled is `void`. Resuming the recall gives it a new pending note.
 - If the suspect closes the recall, it stays open until a colleague signs the closing note, without `settles`.

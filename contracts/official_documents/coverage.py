@@ -51,6 +51,7 @@ from comity._contracts.official_documents.record import (
     IN_FORCE,
     OfficialDocument,
     current_document,
+    load_document,
 )
 from comity._contracts.official_documents.requirements import Rule, requirements
 from comity._contracts.official_documents.write_offs import (
@@ -206,6 +207,14 @@ class Matcher:
         return [each for each in found if each.required or each.documents]
 
     # Finding documents.
+
+    def documents_named_for(self, goods: DeclaredGoods) -> Iterator[str]:
+        """Yield the documents for goods that a declaration cites or has been presented with, and may use."""
+        of_goods = (kind for kind in self._kinds.values() if kind.applies_to == kinds.GOODS)
+        for name in dict.fromkeys(each for kind in of_goods for each in self._ids_for_goods(kind, goods)):
+            record = load_document(self._working, name)
+            if record is not None and self._is_for(record, goods.declarant, goods.ucr):
+                yield name
 
     def _ids_for_goods(self, kind: DocumentKind, goods: DeclaredGoods) -> Iterator[str]:
         for each in presented(self._working, declaration_index_key(goods.ucr)):

@@ -6,6 +6,7 @@
 | `documents/for/declaration/<ucr>`, `documents/for/movement/<mrn>` | those issued or presented for it |
 | `documents/by/declaration/<ucr>`, `documents/by/movement/<mrn>` | who added each of those, since `document` 4 |
 | `documents/former/<mrn>/<ucr>` | those that its goods had when they left the trip at home, since `escort` 11 |
+| `documents/objected/<ucr>` | the stops and findings that are recorded as objections, since `escort` 12 |
 | `documents/held/<kind>/<participant>` | the documents that apply to everything that their holder does |
 """
 

@@ -1,14 +1,19 @@
-"""Finds what customs hold against a document. `document` 4 and `escort` 11 use this, so it is frozen."""
+"""Finds what customs hold against a document. `document` 4 and `escort` since 11 use this, so it is frozen."""
 
 from __future__ import annotations
+
+from collections.abc import Iterator
 
 from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.record import (
+    AWAITING_RECOGNITION,
     EXPIRED,
+    IN_FORCE,
     NONE,
     RECOGNISED,
+    REPLACED,
     SUSPENDED,
     WITHDRAWN,
     OfficialDocument,
@@ -20,15 +25,18 @@ def has_open_note(document: OfficialDocument) -> bool:
     """Return whether a result is pending, or a side has not cleared its findings. An approval's notes stop no truck."""
     if document.applies_to in (kinds.PRODUCER, kinds.DECLARANT, kinds.CARRIER):
         return False
-    sides_with_findings = set()
+    return any(note.status == "pending" for note in notes_of(document.notes)) or bool(_open_findings(document))
+
+
+def _open_findings(document: OfficialDocument) -> dict[str, bytes]:
+    """Return the statement of each side's last findings, unless it has cleared them."""
+    statements = {}
     for note in notes_of(document.notes):
-        if note.status == "pending":
-            return True
         if note.result == "findings":
-            sides_with_findings.add(note.authority)
+            statements[note.authority] = note.statement
         elif note.result == "satisfactory" and not note.status:
-            sides_with_findings.discard(note.authority)
-    return bool(sides_with_findings)
+            statements.pop(note.authority, None)
+    return statements
 
 
 def stopping_sides(record: OfficialDocument) -> set[str]:
@@ -47,3 +55,16 @@ def is_objected_to(working: WorkingSet, document: str) -> bool:
     """Return whether a document is stopped or has an open note. A replacement ends its stop, but not its note."""
     chain = [each for each in with_replacements(working, document, None).values() if each]
     return any(map(has_open_note, chain)) or any(map(stopping_sides, chain[-1:]))
+
+
+def adverse_decisions(working: WorkingSet, document: str) -> Iterator[str]:
+    """Yield a distinct text for each stop or findings that stand. Only a recognised replacement ends a stop."""
+    is_superseded = False
+    for record in filter(None, reversed(with_replacements(working, document, None).values())):
+        if record.notes:
+            yield from (statement.hex() for statement in _open_findings(record).values())
+        decisions = (each for each in reversed(record.history) if each[1] not in (EXPIRED, REPLACED))
+        decided_ms, standing = next(decisions, (0, IN_FORCE))
+        if standing not in (IN_FORCE, AWAITING_RECOGNITION) and not is_superseded:
+            yield f"{record.subject} {decided_ms}"
+        is_superseded = is_superseded or record.recognition == RECOGNISED

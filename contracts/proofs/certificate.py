@@ -19,7 +19,8 @@ From `escort` 4 the history is in the movement's record, so the record is requir
     states      = [[key, value or null, state proof], ...]    sorted; records of its declarations, documents and firms
 
 "comity.crossing.v4" has the same elements. It is the tag of a certificate whose seals release 0.3.0 would misreport,
-so that this release refuses it. "comity.crossing.v5" does the same for an account that release 0.4.0 would misreport.
+so that this release refuses it. "comity.crossing.v5" does the same for an account that release 0.4.0 would misreport,
+and "comity.crossing.v6" for a truck in doubt that release 0.13.0 would judge too well. No verdict depends on the tag.
 
 All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records show when each
 statement was written to the ledger. The cosignatures show when each side signed all of it.
@@ -58,12 +59,19 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Any
 
+from comity._contracts.declaration.import_decisions import Concern, decisions_on
+from comity._contracts.declaration.objections import load_freeing
+from comity._contracts.declaration.record import load_declaration
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.escort.timeline import NO_SUPPLEMENT
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.machine import kind_parts
-from comity._contracts.kernel.working_set import UnreadableRecord
+from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity._contracts.proofs.crossing_history import DECLARATION, ESCORT, is_certificate_kind
+from comity._contracts.verdict.movement import summarise_shown
+from comity._contracts.verdict.objections import is_in_doubt
+from comity._contracts.verdict.remark import verdict_of
 from comity._ledger.cbor import decode, encode
 from comity._ledger.errors import LedgerError, Malformed, Misuse
 from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TileReader, leaf_hash
@@ -80,11 +88,8 @@ START = b"\x86" + encode(TAG)
 ABRIDGED_TAG = "comity.crossing.v2"
 ABRIDGED_START = b"\x87" + encode(ABRIDGED_TAG)
 TIMELINE_TAG = "comity.crossing.v3"
-TIMELINE_START = b"\x88" + encode(TIMELINE_TAG)
-_V4_TAG = "comity.crossing.v4"
-_V4_START = b"\x88" + encode(_V4_TAG)
-_V5_TAG = "comity.crossing.v5"
-_V5_START = b"\x88" + encode(_V5_TAG)
+_V4_TAG, _V5_TAG, _V6_TAG = "comity.crossing.v4", "comity.crossing.v5", "comity.crossing.v6"
+_TIMELINE_STARTS = tuple(b"\x88" + encode(tag) for tag in (TIMELINE_TAG, _V4_TAG, _V5_TAG, _V6_TAG))
 MEDIA_TYPE = "application/vnd.comity.crossing+cbor"
 SUFFIX = ".crossing"
 MAX_CERTIFICATE_BYTES = 4 * 1024 * 1024
@@ -127,8 +132,7 @@ class Certificate:
     entries: tuple[tuple[int, Entry], ...]
     abridgement: Abridgement | None = None
     states: tuple[ProvenState, ...] | None = None  # None before format 3
-    is_format_4: bool = False
-    is_format_5: bool = False
+    timeline_tag: str = TIMELINE_TAG  # used if there are states
 
     @property
     def genesis(self) -> Genesis:
@@ -155,8 +159,7 @@ class Certificate:
         abridged = self.abridgement
         omissions = None if abridged is None else (abridged.omitted, abridged.listed, abridged.is_partial)
         if self.states is not None:
-            tag = _V5_TAG if self.is_format_5 else _V4_TAG if self.is_format_4 else TIMELINE_TAG
-            return encode((tag, *fields, omissions, self.states))
+            return encode((self.timeline_tag, *fields, omissions, self.states))
         return encode((TAG, *fields) if omissions is None else (ABRIDGED_TAG, *fields, omissions))
 
 
@@ -187,9 +190,35 @@ def make_certificate(
         parsed = parse_certificate(raw)
     except Malformed as error:
         raise Misuse(f"cannot build a valid certificate: {error}") from error
-    if _needs_format_5(parsed):
-        return replace(parsed, is_format_5=True).encode()
-    return replace(parsed, is_format_4=True).encode() if _needs_format_4(parsed) else raw
+    needs = {_V6_TAG: _needs_format_6, _V5_TAG: _needs_format_5, _V4_TAG: _needs_format_4}
+    tag = next((tag for tag, is_needed in needs.items() if is_needed(parsed)), None)
+    return raw if tag is None else replace(parsed, timeline_tag=tag).encode()
+
+
+def _needs_format_6(certificate: Certificate) -> bool:
+    """Return whether release 0.13.0 would miss the only doubt about a truck."""
+    if certificate.states is None or certificate.record is None:
+        return False
+    states = {key: value for key, value, _ in certificate.states}
+    working = WorkingSet(states)
+    try:
+        movement = decode_movement(certificate.record[0])
+        exports = list(filter(None, (load_declaration(working, ucr) for ucr in movement.came_with())))
+    except (UnreadableRecord, Malformed):  # the verifier reports that
+        return False
+    additions = timeline_of(movement).supplement.additions
+    # That release refuses a record with a field that it does not know.
+    if additions.objections or not any(
+        is_in_doubt(movement, each, load_freeing(working, each.ucr)) for each in exports
+    ):
+        return False
+    decisions = (
+        decision for each in exports for decision in decisions_on(each, certificate.mrn, additions.predecessors)
+    )
+    if any(decision.concern == Concern.RELOADED for decision in decisions):
+        return False
+    others = [each for each in summarise_shown(movement, states).remarks if each.topic != "objection"]
+    return verdict_of(others) in ("yes", "not_shown")
 
 
 def _needs_format_5(certificate: Certificate) -> bool:
@@ -230,9 +259,9 @@ def _needs_format_4(certificate: Certificate) -> bool:
 def parse_certificate(raw: bytes) -> Certificate:
     """Parse a crossing certificate, without verifying it. Raises Malformed unless it is canonical."""
     value = decode(raw, max_bytes=MAX_CERTIFICATE_BYTES)
-    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, TIMELINE_START, _V4_START, _V5_START)):
+    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START, *_TIMELINE_STARTS)):
         raise Malformed(_CODE, f"expected [{TAG}, mrn, checkpoint, hashes, entries, record]")
-    _, mrn, note, hashes, entries, record, *abridgement = value
+    tag, mrn, note, hashes, entries, record, *abridgement = value
     if not isinstance(mrn, str):
         raise Malformed(_CODE, "expected the mrn as text")
     try:
@@ -245,7 +274,7 @@ def parse_certificate(raw: bytes) -> Certificate:
         raise Malformed(_CODE, f"expected the hashes as bytes, {HASH_BYTES} each")
     raw_entries = _raw_entries(entries)
     parsed = _parsed(raw_entries)
-    if raw.startswith((TIMELINE_START, _V4_START, _V5_START)):
+    if raw.startswith(_TIMELINE_STARTS):
         omissions = None if abridgement[0] is None else _abridgement(abridgement[0], parsed)
         if record is None or (omissions is not None and (omissions.listed or omissions.is_partial)):
             raise Malformed(_CODE, "a certificate with states must have the movement's record, and no replay")
@@ -262,8 +291,7 @@ def parse_certificate(raw: bytes) -> Certificate:
         parsed,
         omissions,
         states,
-        raw.startswith(_V4_START),
-        raw.startswith(_V5_START),
+        TIMELINE_TAG if states is None else str(tag),
     )
 
 

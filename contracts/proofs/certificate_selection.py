@@ -34,8 +34,8 @@ from dataclasses import dataclass, field, replace
 from comity._contracts.declaration.export_trucks import truck_count
 from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.import_decisions import possibly_refuses
+from comity._contracts.declaration.objections import FREE_TRUCKS
 from comity._contracts.declaration.record import Declaration, decode_declaration
-from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.proofs.certificate import (
     MAX_CERTIFICATE_BYTES,
@@ -282,8 +282,8 @@ def _unrelated_imports(record: Declaration, movement: Movement) -> set[str]:
     """Return the numbers of a lot's imports that neither name this truck nor count against it."""
     if truck_count(record) <= 1:
         return set()
-    mrn, predecessors = movement.plan.mrn, timeline_of(movement).supplement.additions.predecessors
-    related = {remark.subject for remark in of_imports(record, mrn, predecessors) if verdict_of([remark]) != "yes"}
+    mrn = movement.plan.mrn
+    related = {remark.subject for remark in of_imports(record, mrn) if verdict_of([remark]) != "yes"}
     related.update(declared.number for declared in record.all_imports if mrn in (declared.movements or ()))
     return {declared.number for declared in record.all_imports} - related
 
@@ -347,6 +347,8 @@ class TimelineSelector(StatementSelector):
         return replace(selection, abridgement=selection.abridgement and replace(selection.abridgement, listed=()))
 
     def _belongs(self, statement: Statement) -> bool:
+        if statement.kind == FREE_TRUCKS:  # its row is proven instead, because a lot may have one for every truck
+            return False
         is_about_import = is_import_statement(statement.kind)
         if is_about_import and statement.payload.get("number") in self._unrelated_imports.get(statement.sub, ()):
             return False

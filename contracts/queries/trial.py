@@ -8,7 +8,9 @@ from typing import Any
 
 from comity._contracts.catalogue import CONTRACT_NAMES
 from comity._contracts.declaration.content_rules import Fault
+from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.mistyped_masses import mistyped_mass
+from comity._contracts.declaration.objections import FREE_TRUCKS, Freeing, load_freeing
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement
@@ -17,12 +19,18 @@ from comity._contracts.kernel.containment import ContainedError
 from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import R, RevertibleWorkingSet, StateView, WorkingSet
-from comity._contracts.queries.repeated_notes import repeated_findings
+from comity._contracts.queries.note_floods import note_flood
 from comity._contracts.queries.signing_warnings import signing_warnings
 from comity._contracts.queries.terminal_gaps import new_terminal_gap
 from comity._contracts.queries.work import LISTINGS, Work, work_of
 from comity._contracts.registry.record import load_participant
 from comity._ledger.statement import Statement
+
+_NO_FREEING = Freeing()
+
+
+def decides_on_imports(kind: str) -> bool:
+    return is_import_statement(kind) or kind == FREE_TRUCKS
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +53,7 @@ class Prediction:
     observed: tuple[Any, Any] | None = None
     failure: ContainedError | None = None
     warnings: tuple[str, ...] = ()
+    freeing: Freeing = _NO_FREEING  # of the export, after a decision on its imports
 
 
 class _WatchedWorkingSet(RevertibleWorkingSet):
@@ -83,12 +92,13 @@ class _Trial(BlockExecution):
         work = work_of(name, record, self._working) if name in LISTINGS else None
         warnings = tuple(dict.fromkeys(signing_warnings(self._working, statement, before, record)))
         agreed = self._countersign(statement, record) if is_last else None
-        return Prediction(outcome, None, consulted, record, work, before, agreed, warnings=warnings)
+        freeing = load_freeing(self._working, statement.sub) if decides_on_imports(statement.kind) else _NO_FREEING
+        return Prediction(outcome, None, consulted, record, work, before, agreed, warnings=warnings, freeing=freeing)
 
     def _refuse_or_execute(self, statement: Statement, refusal: Fault | None) -> Outcome:
         """Execute a statement, unless a validator would refuse it at intake."""
         fault = refusal or mistyped_mass(statement.kind, statement.payload)
-        fault = fault or repeated_findings(self._working, statement)
+        fault = fault or note_flood(self._working, statement)
         fault = fault or new_terminal_gap(self._working, self._parameter_state, statement)
         if fault is None:
             return self.execute(statement, lambda _statement, _key: None)

@@ -293,6 +293,10 @@ ADVICE: dict[Outcome, Advice] = {
         "The note has the exact text by which the contract reports an excess, so verifiers would take it for that one.",
         "Say it in other words.",
     ),
+    O.OBJECTIONS_DIFFER: Advice(
+        "The export has had another number of objections than the freeing names.",
+        "Review the objections again, as `comity inbound free UCR` shows them, and sign anew.",
+    ),
     O.FREED_TRUCKS_DIFFER: Advice(
         "The list would end the refusal of a truck that `frees` does not name, or a truck is in both lists.",
         "Read the declaration again: somebody may have refused another truck. Put each refused truck in `movements` to "

@@ -2,7 +2,17 @@
 
 from __future__ import annotations
 
-from comity._contracts.escort.timeline import BREACH, CONFIRMED, LOST, MISREAD, OF_VEHICLE, Finding, Ruling, Timeline
+from comity._contracts.escort.timeline import (
+    BREACH,
+    CONFIRMED,
+    LOST,
+    MISREAD,
+    OF_VEHICLE,
+    Finding,
+    Reading,
+    Ruling,
+    Timeline,
+)
 from comity._contracts.verdict.table import TOPICS
 
 # A container is not among these. An officer can confirm a swapped one only by recording it, which must not excuse it.
@@ -15,7 +25,7 @@ def is_resolved(timeline: Timeline, finding: Finding) -> bool:
     if finding.verdict in (MISREAD, OF_VEHICLE) or finding.kind in TOPICS["finding"].curable:
         return True
     if finding.kind == "mass":
-        return _is_overturned(timeline, finding) or _is_verified_correction(timeline, finding)
+        return any(cure(timeline, finding) for cure in (_is_overturned, _is_verified_correction, _is_verified_loading))
     if finding.kind == "excess":
         return _was_declared_in_time(timeline, finding)
     return finding.kind in _AMENDED_FIELDS and _was_recorded_since(timeline, finding)
@@ -41,13 +51,27 @@ def _is_overturned(timeline: Timeline, finding: Finding) -> bool:
 
 def _is_verified_correction(timeline: Timeline, finding: Finding) -> bool:
     """Return whether a corrected mass booked no goods, and a third party has since weighed the same."""
+    agreeing = _agreeing_weighings(timeline, finding)
+    return is_correction(finding) and any(each.by not in (finding.by, finding.answered_by) for each in agreeing)
+
+
+def _is_verified_loading(timeline: Timeline, finding: Finding) -> bool:
+    """Return whether another loading was confirmed before the start, and a border lane has since weighed the same."""
+    is_loading = any((each.event, each.statement) == ("load", finding.statement) for each in timeline.readings)
+    starts = [each.recorded_ms for each in timeline.steps if each.what == "started"]
+    is_before_start = bool(starts) and (finding.answered_ms or 0) <= starts[0]
+    is_weighed = any(each.event in ("offer", "accept") for each in _agreeing_weighings(timeline, finding))
+    return is_loading and is_before_start and is_weighed
+
+
+def _agreeing_weighings(timeline: Timeline, finding: Finding) -> list[Reading]:
+    """Return the weighings since the answer that showed no difference, unless goods were booked as gained or lost."""
     supplement = timeline.supplement
-    if not is_correction(finding) or supplement.gained_g or any(each.fate == LOST for each in supplement.removed):
-        return False
+    if supplement.gained_g or any(each.fate == LOST for each in supplement.removed):
+        return []
     differing = {each.statement for each in timeline.findings if each.kind == "mass"}
     later = (each for each in timeline.readings if each.recorded_ms > (finding.answered_ms or 0))
-    agreeing = (each.by for each in later if each.goods_g is not None and each.statement not in differing)
-    return any(by not in (finding.by, finding.answered_by) for by in agreeing)
+    return [each for each in later if each.goods_g is not None and each.statement not in differing]
 
 
 def _was_declared_in_time(timeline: Timeline, finding: Finding) -> bool:

@@ -174,14 +174,21 @@ def _as_of_crossing(document: OfficialDocument, decisions: list[Remark], crossed
     return [notice for each in standing for notice in classified("later_approval", each.value, document.subject)]
 
 
+def findings_with_clearances(notes: Sequence[Note]) -> Iterator[tuple[Note, Note | None]]:
+    """Yield each note with findings, and the one that has resolved it."""
+    for position, note in enumerate(notes):
+        if note.result == "findings":
+            yield note, next((later for later in notes[position + 1 :] if _is_clearance(later, note.authority)), None)
+
+
 def _of_notes(document: OfficialDocument) -> Iterator[Remark]:
     notes = notes_of(document.notes)
     is_approval = document.applies_to in APPROVALS
     findings = classified("approval_note" if is_approval else "note", "findings", document.subject)
-    for position, note in enumerate(notes):
-        if note.result == "findings":
-            resolved = any(_is_clearance(later, note.authority) for later in notes[position + 1 :])
-            yield from (replace(each, resolved=resolved) for each in findings)
+    for _, clearance in findings_with_clearances(notes):
+        yield from (replace(each, resolved=clearance is not None) for each in findings)
+        if clearance is not None and not is_approval:
+            yield from classified("set_aside", "findings", document.subject, seen=clearance.by)
     if not is_approval:
         if any(note.status == "pending" for note in notes):
             yield from classified("note", "pending", document.subject)

@@ -13,8 +13,7 @@ more than 500 kg. For each cancelled import, the first matching row applies:
 | the cancellation names | condition | is this truck in order? | does the importing side get a task? |
 | --- | --- | --- | --- |
 | an empty list | | no effect | no |
-| only other trucks | this truck may have loaded their goods again | not yet | yes |
-| only other trucks | otherwise | no effect | as in the next row |
+| only other trucks | | as after [an objection](#objections) | as in the next row |
 | this truck | whatever has been released | no | if a release may have the refused goods |
 | nothing | the same goods were released | no effect | no |
 | nothing | a lot, or another import is in force | not yet | yes |
@@ -22,22 +21,8 @@ more than 500 kg. For each cancelled import, the first matching row applies:
 
 The task comes once a truck has started. While the verdict is "not yet", the connector's routine steps wait.
 
-A truck *may have loaded their goods again* if it is the export's only truck. The same holds if it
-loads or starts after a named trip was cancelled, was sent home, or has left that export's goods behind. The importing
-side answers by replacing that trip on the list with the truck that has its goods. Dropping it without a replacement
-ends its refusal. So if that trip goes on after all, first add a note with findings to it. An export remembers 64 such
-trips, the named ones first. It forgets a trip that is open again and not sent home, if no later truck has goods when
-the trip's phase, custody, plan or goods change. Before the start, even a reading or a ruling's first signature is
-enough. The refusal still stands against that trip, but the trucks that load afterwards are no longer in doubt. A truck
-whose cancellation is undone after that is still "not yet" in order, but raises no task. No end makes the export forget
-a trip, not even the ruling `delivered`.
-
 While a refusal names a truck that has yet to cross, `load`, `amend` and `resume` cannot leave only a part of its goods
-behind. Goods that were taken off return only with at least their recorded mass. Otherwise the ledger follows only whole
-loads, so the importing side must itself name the truck that brings:
-
-- a part that was weighed as missing, was left behind before the refusal, or came home after the handover;
-- the goods of a truck that it has turned away at the border, if they start again before that trip is ended.
+behind. Goods that were taken off return only with at least their recorded mass.
 
 If a refusal is lifted, the certificate of each truck that it may have concerned has a notice with the signer's name.
 
@@ -54,7 +39,7 @@ steps](docs/reference/routine-steps.md), so that one examination does not stop t
 
 Customs may also approve [a procedure that is no release](docs/reference/declarations.md#the-procedure-of-an-import).
 Until they do, it counts as any declared import. Afterwards it concerns the trucks that its import names, or all if it
-names none. A truck that may have loaded refused goods again is "not yet" in order here too.
+names none.
 
 | what customs have approved | is the truck in order? | does the importing side get a task? |
 | --- | --- | --- |
@@ -103,13 +88,12 @@ figures differ. Goods that go back into a warehouse and leave it again count onc
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.import_conflicts import import_conflicts
-from comity._contracts.declaration.import_decisions import Concern, decisions_on
 from comity._contracts.declaration.procedure_marks import RELEASED_STATES, RELEASING, procedure_of
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.verdict.remark import Remark
@@ -117,16 +101,13 @@ from comity._contracts.verdict.remarks import not_shown
 from comity._contracts.verdict.table import classified
 
 
-def of_imports(record: Declaration, mrn: str | None, predecessors: Collection[int] = ()) -> Iterator[Remark]:
+def of_imports(record: Declaration, mrn: str | None) -> Iterator[Remark]:
     """Yield the remarks on the imports that may concern a truck, or on all of them if `mrn` is None."""
     if not record.all_imports:
         return
     for declared in record.all_imports:
         if _may_concern(declared, mrn):
             yield from _of_state(record, declared, mrn)
-    for declared, concern in decisions_on(record, mrn, predecessors) if mrn else ():
-        if concern == Concern.RELOADED:
-            yield from classified("unassigned_import", concern.value, declared.number)
     yield from of_figures(record, mrn)
     if coverage.may_lack_imports(record):
         yield from not_shown("imports", record.ucr)

@@ -21,8 +21,8 @@ that leaves the verdict as it is.
 | The declaration gets a note with `findings`. | no, so note one truck's results on its movement |
 
 An adverse fact about a document can be resolved. If an authority has noted `findings` on it, a later `satisfactory`
-note of the same authority resolves them. If the document has expired meanwhile, that note also resolves the authority's
-suspension of it, but never a withdrawal.
+note of the same authority resolves them, and the certificate names its signer. If the document has expired meanwhile,
+that note also resolves the authority's suspension of it, but never a withdrawal.
 
 Replacing a document does not by itself resolve adverse facts. The decisions on the old one apply until a replacement
 for the same goods is recognised. Findings that were noted on a movement or a declaration remain, even if a second test
@@ -44,19 +44,22 @@ warning and the verdict `not_shown`. The same happens if the stopped document ha
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from comity._contracts.declaration.export_trucks import is_lot, shipped_g
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
+from comity._contracts.declaration.objections import load_freeing
 from comity._contracts.declaration.record import CLEARED, INVALIDATED, SUSPENDED, Declaration
 from comity._contracts.escort.account import Entry
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.kernel.notes import Note
+from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.verdict import remarks
 from comity._contracts.verdict.documents import of_documents
 from comity._contracts.verdict.imports import of_imports
+from comity._contracts.verdict.objections import of_objections
 from comity._contracts.verdict.remark import Remark
 from comity._contracts.verdict.table import classified
 
@@ -69,18 +72,16 @@ def judge_later_events(
     documents: Mapping[str, bytes | None] | None,
 ) -> Iterator[Remark]:
     """Yield what a movement's declarations, their imports and its documents now hold against it."""
-    predecessors = timeline_of(record).supplement.additions.predecessors
     for declaration in declarations:
-        yield from of_declaration(declaration, record.plan.mrn, crossed_ms, predecessors)
+        yield from of_declaration(declaration, record.plan.mrn, crossed_ms)
+        yield from of_objections(record, declaration, load_freeing(WorkingSet(documents or {}), declaration.ucr))
         yield from remarks.of_excess(account, declaration)
         yield from remarks.of_suspension(timeline_of(record), declaration)
     if documents is not None:
         yield from of_documents(record, documents, crossed_ms)
 
 
-def of_declaration(
-    record: Declaration, mrn: str | None = None, crossed_ms: int | None = None, predecessors: Collection[int] = ()
-) -> Iterator[Remark]:
+def of_declaration(record: Declaration, mrn: str | None = None, crossed_ms: int | None = None) -> Iterator[Remark]:
     """Yield the remarks on a declaration for one truck, or for all if `mrn` is None."""
     yield from classified("declaration", record.status, record.ucr)
     recognition = record.recognition
@@ -92,7 +93,7 @@ def of_declaration(
         yield from classified("request", "invalidation", record.ucr)
     if record.amendment is not None:
         yield from classified("request", "amendment", record.ucr)
-    yield from of_imports(record, mrn, predecessors)
+    yield from of_imports(record, mrn)
     for note in record.notes:
         yield from (replace(each, resolved=_is_outdated(record, note)) for each in remarks.of_note(note, record.ucr))
     yield from remarks.of_dropped_notes(record.notes, record.ucr)

@@ -11,11 +11,10 @@ from typing import Any
 
 from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.import_coverage import is_import_statement
-from comity._contracts.declaration.import_decisions import may_have_reloaded
 from comity._contracts.declaration.procedure_marks import REFUSING, REFUSING_REASON_CODES, procedure_in
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
+from comity._contracts.verdict.objections import have_ended_abroad
 from comity._contracts.verdict.remark import Remark
 from comity._contracts.verdict.table import classified
 from comity._ledger.statement import Statement
@@ -38,9 +37,9 @@ def changes_imports(statement: Statement) -> bool:
 
 def of_lifted_refusals(movement: Movement, export: Declaration, statements: Iterable[Statement]) -> Iterator[Remark]:
     """Yield a notice for each statement that ends a refusal which may have stood against this truck."""
-    mrn, predecessors = movement.plan.mrn, timeline_of(movement).supplement.additions.predecessors
+    mrn = movement.plan.mrn
     for statement, before, after in _changed_refusals(export, statements):
-        may_have_concerned = mrn in before or may_have_reloaded(export, mrn, predecessors, before - after)
+        may_have_concerned = mrn in before or not have_ended_abroad(export, before - after)
         is_lifted_for_all = not (before or after)
         if is_lifted_for_all or (may_have_concerned and mrn not in after):
             number = str(statement.payload["number"])

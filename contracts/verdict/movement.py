@@ -16,7 +16,8 @@ officer has recorded that, even if a gate noticed it first. A confirmed finding 
 container stays adverse.
 
 If an officer corrects the loaded mass as a `data_error`, the crossing is in order only after somebody else has weighed
-the same, and [a second officer has agreed](docs/reference/readings.md#a-second-source).
+the same, and [a second officer has agreed](docs/reference/readings.md#a-second-source). Another loading that
+an officer confirms before the start only needs a border lane to weigh the same.
 """
 
 from __future__ import annotations

@@ -19,6 +19,7 @@ from comity._contracts.escort.dismissals import is_uncorroborated
 from comity._contracts.escort.holds import unruled_handover, was_held_at, was_suspended_at
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record_parts import UndoneDecision
 from comity._contracts.escort.special_cases import specific_kind
 from comity._contracts.escort.timeline import BREACH, JOURNEY, Finding, Timeline
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTED, Note
@@ -90,6 +91,8 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     yield from _of_mass(record, timeline)
     yield from _of_allowances(timeline)
     yield from _of_states(record.state, timeline)
+    for undone in undone_returns(record):
+        yield from classified("set_aside", "sent_back", seen=undone.by)
     for ruling in timeline.rulings:
         yield from classified("ruling", ruling.result)
     if live_proposals(timeline):
@@ -104,6 +107,13 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     for note in timeline.notes:
         yield from of_note(note)
     yield from of_dropped_notes(timeline.notes)
+
+
+def undone_returns(record: Movement) -> list[UndoneDecision]:
+    """Return each time that an officer has undone the decision to send the goods back."""
+    steps = record.timeline.steps if record.timeline else ()
+    returns = {step.statement for step in steps if step.what == "sent_back"}
+    return [each for each in record.extension.corrections if each.statement in returns]
 
 
 def _of_finding(record: Movement, timeline: Timeline, finding: Finding) -> list[Remark]:

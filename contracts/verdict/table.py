@@ -155,7 +155,10 @@ TOPICS: Mapping[str, Topic] = {
     ),
     # A buyer's figures are no decision of customs.
     "figures": Topic("remark.figures", _values((NOTICE, "goods mass"))),
-    "unassigned_import": Topic("remark.unassigned_import", _values((PENDING, "cancelled under_control reloaded"))),
+    "unassigned_import": Topic("remark.unassigned_import", _values((PENDING, "cancelled under_control"))),
+    "objection": Topic("remark.objection", _values((PENDING, "refusal earlier return"), (NOTICE, "freed"))),
+    # One signature has set bad news aside.
+    "set_aside": Topic("remark.set_aside", _values((NOTICE, "sent_back findings"))),
     "lifted_refusal": Topic("remark.lifted_refusal", _values((NOTICE, "lifted"))),
     "import_total": Topic("remark.figures", _values((NOTICE, "mass"))),
     "request": Topic("remark.request", _values((PENDING, "invalidation amendment"))),

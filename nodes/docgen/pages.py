@@ -51,6 +51,7 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `declaration` 3: national tariff codes, quantities, parties and values; attachments; the partner's import
   declarations; a repetition that changes nothing is rejected.
 - `declaration` 4: decisions that name their version or amendment; documents follow a new version.
+- `declaration` 7: the importing side frees trucks after an objection; a shared import's values stay sealed.
 - `document` 1: certificates, approvals, inspection results and permits.
 - `document` 2: a limit for each goods line; an inspection is of one load, and an adverse one is a finding.
 - `document` 3: a certificate can name its truck; an overdrawn document is queued.
@@ -65,6 +66,7 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `escort` 8: nobody's word alone makes a crossing in order.
 - `escort` 10: a withdrawn signer is not one of two; a note can be retracted; release on the truck; 2,000 goods lines.
 - `escort` 11: a yard is a sender of its own; signers share a record's room; a refusal stays with its goods.
+- `escort` 12: objections are recorded; one lane sets no large difference or colleague's note aside; late yard reports.
 - `governance` 2: parameters that the new versions of the other contracts need.
 - `governance` 3: more parameters, several dates of one article of a legal basis, and extra cosigners; a registrar's key
   has one spelling, and is no log key.

@@ -14,6 +14,7 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration import additions, import_conflicts, import_coverage
 from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
+from comity._contracts.declaration.objections import FREEING_PREFIX, Freeing
 from comity._contracts.declaration.procedure_marks import (
     POSSIBLY_REFUSING,
     PROCEDURE_MARKS,
@@ -149,6 +150,8 @@ def tables_js() -> str:
         "SUPPLEMENT_DEFAULTS": {**Supplement()._asdict(), "additions": {}},
         "DECLARATION": record_shapes.DECLARATION_FIELDS,
         "IMPORT": record_shapes.stored_names(additions.ImportDeclaration),
+        "FREEING": list(Freeing._fields),
+        "FREEING_PREFIX": FREEING_PREFIX,
         "RECOGNITION": record_shapes.stored_names(Recognition),
         "RECORD_SHAPES": record_shapes.SHAPES,
         "STORED_REFUSAL": additions.STORED_REFUSAL,

@@ -15,6 +15,7 @@ from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.signed_chain import POLICY, SignedChain
 from tests.support.lots.checks import play, verdict
 from tests.support.lots.lot import Lot
+from tests.support.lots.mishaps import MISHAPS, LotWithMishap
 from tests.support.lots.readers import readers_of
 from tests.support.lots.second_attempts import Story
 from tests.support.lots.stories import FEW_LOADS_KEPT, STORIES
@@ -108,6 +109,26 @@ def test_both_verifiers_agree_on_second_attempts(first, node, tmp_path):
                 }
                 assert "lifted_refusal" in topics or not load.was_freed or story.refusals_of(load), seed
     assert_same_answers(cases, run(node, cases, tmp_path))
+
+
+@pytest.mark.parametrize("seeds", [(1, 8, 24), range(4 * len(MISHAPS))], ids=["few", "many"])
+def test_both_verifiers_agree_on_lots_with_a_mishap(seeds, node, tmp_path):
+    cases = []
+    for seed in seeds:
+        folder = tmp_path / str(seed)
+        folder.mkdir()
+        with readers_of(IndexedPost(phytosanitary="10"), folder) as readers:
+            lot = LotWithMishap(readers.post, seed)
+            lot.play(after_step=partial(add_cases_of_lot, lot, readers, cases))
+    assert_same_answers(cases, run(node, cases, tmp_path))
+
+
+def add_cases_of_lot(lot, readers, cases):
+    readers.catch_up()
+    tabled = readers.tabled_verdicts()
+    for mrn in tabled:
+        cases.append(Case(mrn, readers.certificate(mrn)))
+        assert cases[-1].expected().assessment.in_order == verdict(readers.post, mrn) == tabled[mrn]
 
 
 def add_changed_cases(story, readers, known, cases):

@@ -533,6 +533,7 @@ TABLES = {
     ("declaration", 4): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
     ("declaration", 5): _declaration(declaration_3.TAKEN_5, declaration_3.FACTS_5),
     ("declaration", 6): _declaration(declaration_3.TAKEN_6, declaration_3.FACTS_6),
+    ("declaration", 7): _declaration(declaration_3.TAKEN_7, declaration_3.FACTS_7),
     ("escort", 1): _escort(ESCORT),
     ("escort", 2): _escort(ESCORT_2),
     ("escort", 3): _escort(ESCORT_3, ESCORT_3_FACTS),
@@ -544,6 +545,7 @@ TABLES = {
     ("escort", 9): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     ("escort", 10): _escort(escort_4.TAKEN_10, escort_4.FACTS_10),
     ("escort", 11): _escort(escort_4.TAKEN_10, escort_4.FACTS_10),
+    ("escort", 12): _escort(escort_4.TAKEN_10, escort_4.FACTS_10),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),

@@ -56,3 +56,6 @@ FACTS_5 = f"{FACTS}assign_import  {_IN_FORCE}  import_transition_not_allowed\n"
 # None of these declarations has a note.
 TAKEN_6 = f"{TAKEN_5}retract_note  customs.officer@either\n"
 FACTS_6 = f"{FACTS_5}retract_note  {_NOT_ACCEPTED} {_ACCEPTED} {_IMPORTS}  declaration_note_not_retractable\n"
+# These ledgers lack `escort` 12.
+TAKEN_7 = f"{TAKEN_6}free_trucks  customs@partner\n"
+FACTS_7 = f"{FACTS_6}free_trucks  {_NOT_ACCEPTED} {_ACCEPTED} {_IMPORTS}  declaration_transition_not_allowed\n"

@@ -87,7 +87,7 @@ def test_every_decision_on_an_export_has_a_wco_response():
     others = {kind for kind in KINDS if kind.startswith("declaration.") and not kind.endswith("_import")}
     unanswered = {kind.partition(".")[2] for kind in others}.difference(notifications.ROWS)
     requests = {"lodge", "request_amendment", "request_invalidation"}
-    assert unanswered == requests | {"attach", "name_carrier", "note", "retract_note"}
+    assert unanswered == requests | {"attach", "name_carrier", "note", "retract_note", "free_trucks"}
 
 
 def test_the_console_gives_every_event_of_a_movement_a_purpose():

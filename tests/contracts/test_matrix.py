@@ -285,6 +285,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
     ("declaration", 4): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=4)),
     ("declaration", 5): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=5)),
     ("declaration", 6): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=6)),
+    ("declaration", 7): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=7)),
     ("escort", 1): (MOVEMENT_STATES, partial(movement_in, version=1)),
     ("escort", 2): (MOVEMENT_STATES, movement_in),
     ("escort", 3): (MOVEMENT_STATES, partial(movement_in, version=3)),
@@ -296,6 +297,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
     ("escort", 9): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 9)),
     ("escort", 10): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 10)),
     ("escort", 11): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 11)),
+    ("escort", 12): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 12)),
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("trip", 2): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 2)),
     ("trip", 3): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 3)),
@@ -386,6 +388,7 @@ def _registry_payload(event: str, state: str) -> dict[str, Any]:
 def _payload(contract: str, event: str, state: str, ledger: c.MemoryLedger) -> dict[str, Any]:
     common = {
         "note": {"kind": "remark"},
+        "free_trucks": {"objections": 0, "close": True},
         "retract_note": {"retracts": bytes(32), "reason_code": "data_error"},
         "strike_basis": {"agreement": "pilot", "article": "4", "reason": "void"},
         **({"register": {"roles": ["carrier"], "description": "aid"}} if contract == "registry" else {}),
@@ -453,7 +456,8 @@ def test_the_whole_matrix_is_as_the_tables_say(contract: tuple[str, int]) -> Non
             payload = _payload(name, event, state, ledger)
             for sender in EVERYBODY:
                 on_behalf = (
-                    contract in (("declaration", 3), ("declaration", 4), ("declaration", 5), ("declaration", 6))
+                    name == "declaration"
+                    and contract[1] >= 3
                     and event in ON_BEHALF
                     and sender.role == "customs.system"
                 )

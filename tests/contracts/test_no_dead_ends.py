@@ -36,7 +36,7 @@ def moves_of_people(ledger: Today) -> Iterator[Move]:
         "name_carrier": REASON if record.carrier else {**REASON, "carrier": "kz/carrier/steppe"},
     }
     for event in EVENTS:
-        if event in ("lodge", "correct_number"):
+        if event in ("lodge", "correct_number", "free_trucks"):
             continue
         usual = (s.STATUS_EVENTS | s.CORRECTING_EVENTS | s.RECOGNITION_EVENTS | s.VERSION_3_EVENTS)[event]
         payload = payloads.get(event) or (decided if event.endswith("recognition") else usual.payload(ledger))

@@ -15,11 +15,14 @@ def test_a_truck_under_way_finishes_and_documents_work_afterwards(monkeypatch):
     monkeypatch.setattr(chained_ledger, "default_versions", lambda: RELEASED)
     post, newest = chained_post.ChainedPost(escort=3), default_versions()
     mrn = post.trip(post.declare(), "at_border")
-    for number, names in enumerate(PROPOSALS):
+    # One proposal may raise a version by at most eight.
+    in_force, steps = dict(RELEASED), [{"escort": 4}, *({name: newest[name] for name in names} for names in PROPOSALS)]
+    for number, versions in enumerate(steps):
         changes = [
-            {"contract": {"name": name, "from": RELEASED.get(name, 0), "to": newest[name], "release": "0.3.0"}}
-            for name in names
+            {"contract": {"name": name, "from": in_force.get(name, 0), "to": version, "release": "0.3.0"}}
+            for name, version in versions.items()
         ]
+        in_force |= versions
         post.do("governance.propose", KZ_REGISTRAR, f"kz-kgd/{number}", {"title": "upgrade", "changes": changes})
         post.do("governance.approve", CN_REGISTRAR, f"kz-kgd/{number}", {"proposal": post.last.id})
         while post.state.get("governed/approved") is not None:

@@ -2285,6 +2285,24 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.retract_note", locals())
 
+    def free_trucks(
+        self,
+        *,
+        objections: int,
+        handover: str | None = None,
+        close: bool | None = None,
+        note: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
+        """The partner frees the trucks that were handed over after an objection to the goods, up to this one.
+        Refused trucks stay refused.
+
+        - `objections`: how many objections to the goods the signer saw
+        - `handover`: the last truck whose handover the signer saw
+        - `close`: true if later trucks cannot have those goods either
+        """
+        return self._statement("declaration.free_trucks", locals())
+
 
 class DocumentStatements(Statements[R]):
     """The statements of the contract `document`."""

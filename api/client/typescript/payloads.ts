@@ -1834,6 +1834,17 @@ export interface DeclarationRetractNotePayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
+/** The partner frees the trucks that were handed over after an objection to the goods, up to this one. Refused trucks stay refused. */
+export interface DeclarationFreeTrucksPayload {
+  /** how many objections to the goods the signer saw */
+  objections: number;
+  /** the last truck whose handover the signer saw */
+  handover?: string;
+  /** true if later trucks cannot have those goods either */
+  close?: boolean;
+  note?: string;
+}
+
 export interface DeclarationStatements<R> {
   /** A declarant lodges a declaration with its authority, and names the partner that is asked to recognise it. */
   lodge(payload: DeclarationLodgePayload, options?: Abortable): Promise<R>;
@@ -1903,6 +1914,8 @@ export interface DeclarationStatements<R> {
   assignImport(payload: DeclarationAssignImportPayload, options?: Abortable): Promise<R>;
   /** An officer retracts a note with findings that their side wrote by mistake. It takes effect when a second officer of that side signs too. */
   retractNote(payload: DeclarationRetractNotePayload, options?: Abortable): Promise<R>;
+  /** The partner frees the trucks that were handed over after an objection to the goods, up to this one. Refused trucks stay refused. */
+  freeTrucks(payload: DeclarationFreeTrucksPayload, options?: Abortable): Promise<R>;
 }
 
 /** A competent body issues a document, or replaces one. */
@@ -2484,7 +2497,8 @@ export const KINDS = {
     "cancelImport": "declaration.cancel_import",
     "note": "declaration.note",
     "assignImport": "declaration.assign_import",
-    "retractNote": "declaration.retract_note"
+    "retractNote": "declaration.retract_note",
+    "freeTrucks": "declaration.free_trucks"
   },
   "document": {
     "issue": "document.issue",

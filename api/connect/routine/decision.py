@@ -71,6 +71,8 @@ An officer must also start these trucks:
   `needs_attested_tare = false` in `[routine.start]`, that applies only if the tare is implausible: above 22 t, plus 5 t
   for each container, or, without containers, 2 t above or 3 t below the lightest that this tractor and trailer have
   had. A carrier can then hide tonnes of goods by naming a new trailer;
+- one that has loaded after a refused trip of its export was given up, until the importing side
+  [closes the objections](docs/reference/declarations.md#freeing-trucks);
 - one with a new container of [unusual tare](docs/reference/readings.md#containers);
 - one that customs *kept back* under an earlier plan, so that its carrier cannot evade a check with a new request. A
   truck counts as kept back if that plan never started, and has an open finding, a step that an officer undid, or an
@@ -108,6 +110,8 @@ from comity._contracts.corridors.in_force import corridor_in_state
 from comity._contracts.declaration.additions import UNDER_CONTROL
 from comity._contracts.declaration.consignment import remaining_g
 from comity._contracts.declaration.import_conflicts import has_unconfirmed_conflict
+from comity._contracts.declaration.import_decisions import Concern, decisions_on
+from comity._contracts.declaration.objections import load_freeing
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import ARRIVED, DISCHARGED, Movement, load_movement
@@ -126,7 +130,7 @@ from comity._ledger.statement import Statement
 
 _NOTE = {"note": "Routine step."}
 _UNLOADING_S = 4 * 3600
-_AWAITED_BY_CLEARANCE_ONLY = ("dismissal", "import_procedure")
+_AWAITED_BY_CLEARANCE_ONLY = ("dismissal", "import_procedure", "objection")
 
 
 class _WholeState(dict[str, bytes | None]):
@@ -184,6 +188,7 @@ class RoutineJudge:
         if step == "unload":
             return Intent("escort.unload", subject, seed, unloading_of(record, self._working))
         check_ready_to_start(record)
+        self._check_refused_goods(record)
         context = RecordContext(self._working, read_parameters(self.state.get), self.now_ms, record)
         check_tare(context, must_be_attested=rule.needs_attested_tare)
         self._check_obstacles(self._working, record)
@@ -278,7 +283,7 @@ class RoutineJudge:
         declarations = self._declarations([ucr for ucr, _ in plan.declarations])
         _check_limits(rule, plan.carrier, (plan.exit_post, plan.entry_post), declarations)
         for each in summarise(record, declarations, _WholeState(self.state)).remarks:
-            # Only the clearance waits for a second source, a procedure, or an examination that may be another truck's.
+            # Only the clearance waits for a second source, a procedure, a freeing, or another truck's examination.
             is_examination = (each.topic, each.value) == ("unassigned_import", UNDER_CONTROL)
             can_wait = (each.topic in _AWAITED_BY_CLEARANCE_ONLY or is_examination) and record.state != DISCHARGED
             is_passable = each.topic == "movement" or can_wait
@@ -287,6 +292,15 @@ class RoutineJudge:
                 raise NotRoutineError(remark_text(each))
         if any(each.void for each in timeline.steps):
             raise NotRoutineError(f"an officer has undone a step of {plan.mrn}")
+
+    def _check_refused_goods(self, record: Movement) -> None:
+        """The verdict doubts a truck only from its handover on, but refused goods should not set off unseen."""
+        predecessors = timeline_of(record).supplement.additions.predecessors
+        for export in self._declarations([ucr for ucr, _ in record.plan.declarations]):
+            freeing = load_freeing(self._working, export.ucr)
+            for refusal, concern in decisions_on(export, record.plan.mrn, predecessors):
+                if concern == Concern.RELOADED and not freeing.has_closed(freeing.last_refusal):
+                    raise NotRoutineError(f"it may have loaded the goods that {refusal.number} refuses")
 
     def _check_obstacles(
         self, working: WorkingSet, record: Movement, *ignored: str, error: type[NotRoutineError] = NotRoutineError

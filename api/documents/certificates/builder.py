@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING
 
 from comity._api.documents.certificates.names import needed_states, with_name_keys
 from comity._contracts.audit.state_from_archive import ArchivedState
-from comity._contracts.declaration.record import declaration_key
+from comity._contracts.declaration.objections import Freeing, freeing_key
+from comity._contracts.declaration.record import declaration_key, load_declaration
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.official_documents.record import OfficialDocument, with_replacements
@@ -27,6 +28,7 @@ from comity._contracts.proofs.certificate_selection import SelectedStatement, St
 from comity._contracts.proofs.recorded_history import documents_of
 from comity._contracts.queries.timelines import may_introduce_timelines
 from comity._contracts.verdict.crossing import crossing_time_ms
+from comity._contracts.verdict.objections import is_in_doubt
 from comity._contracts.verdict.remarks import document_row_keys
 from comity._ledger.archive.export import CHECKPOINT
 from comity._ledger.archive.proofs import ArchiveFolder
@@ -66,13 +68,17 @@ def declarations_of(statements: Iterable[Statement], mrn: str) -> tuple[str, ...
     raise NoSuchMovement(f"nothing on the ledger plans movement {mrn}")
 
 
+def freeing_keys(movement: Movement) -> list[str]:
+    return list(map(freeing_key, movement.came_with()))
+
+
 def related_keys(movement: Movement, rows: StateView) -> list[str]:
-    """Return the state keys of a movement's declarations, lists of documents, and documents.
+    """Return the state keys of a movement's declarations, their freeings, lists of documents, and documents.
 
     `rows` has those lists. If it also has the documents, their replacements are included.
     """
     mrn = movement.plan.mrn
-    keys = [*document_row_keys(mrn), *map(declaration_key, movement.came_with())]
+    keys = [*document_row_keys(mrn), *map(declaration_key, movement.came_with()), *freeing_keys(movement)]
     for use in documents_of(mrn, {key: rows.get(key) for key in document_row_keys(mrn)}):
         keys += map(OfficialDocument.key, with_replacements(WorkingSet(rows), use.document, crossing_time_ms(movement)))
     return list(dict.fromkeys(keys))[:MAX_CERTIFICATE_STATES]
@@ -94,6 +100,18 @@ def without_lists_of_others(mrn: str, states: Iterable[ProvenState]) -> list[Pro
         for state in states
         if state[0] not in lists or all(map(is_shown, documents_of(mrn, {state[0]: state[1]})))
     ]
+
+
+def without_needless_freeings(movement: Movement, states: Iterable[ProvenState]) -> list[ProvenState]:
+    """Keep the freeing of an export only if that export is among the states, and the truck needs it."""
+    states = list(states)
+    working = WorkingSet({key: value for key, value, _ in states})
+    needless = set()
+    for ucr in movement.came_with():
+        export = load_declaration(working, ucr) if working.has(freeing_key(ucr)) else None
+        if export is None or not is_in_doubt(movement, export, Freeing()):
+            needless.add(freeing_key(ucr))
+    return [state for state in states if state[0] not in needless]
 
 
 def states_that_fit(states: Iterable[ProvenState]) -> tuple[ProvenState, ...]:
@@ -194,7 +212,8 @@ def _proven_records(state: ArchivedState, mrn: str, related: bool) -> _Records:
     if raw is None or (movement := decode_movement(raw)).timeline is None:
         return None, None
     keys = related_keys(movement, state) if related else []
-    return (raw, proof), states_that_fit(needed_states(map(state.prove, with_name_keys(keys, movement)), movement))
+    states = needed_states(map(state.prove, with_name_keys(keys, movement)), movement)
+    return (raw, proof), states_that_fit(without_needless_freeings(movement, states))
 
 
 def _read(path: Path, max_bytes: int) -> bytes:

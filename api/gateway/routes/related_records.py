@@ -4,7 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from comity._api.documents.certificates.builder import related_keys, states_that_fit, without_lists_of_others
+from comity._api.documents.certificates.builder import (
+    freeing_keys,
+    related_keys,
+    states_that_fit,
+    without_lists_of_others,
+    without_needless_freeings,
+)
 from comity._api.gateway.access.certificate_evidence import CertificateEvidence
 from comity._api.gateway.access.viewers import Principal, Viewers
 from comity._api.gateway.core import Gateway
@@ -33,7 +39,7 @@ async def permitted_keys(
 ) -> list[set[str]]:
     """Return, for each movement, the keys of `states` that the caller may be given in its certificate.
 
-    They include its lists of documents, which must still pass `included_states`.
+    They include its lists of documents and its exports' freeings, which must still pass `included_states`.
     """
     readable = await readable_keys(gateway, caller, states)
     evidence = CertificateEvidence(states, caller.id, readable)
@@ -41,12 +47,13 @@ async def permitted_keys(
     permitted = []
     for movement in movements:
         added = evidence.keys_for(movement) if adds_evidence else ()
-        permitted.append({*readable, *added, *document_row_keys(movement.plan.mrn)})
+        permitted.append({*readable, *added, *document_row_keys(movement.plan.mrn), *freeing_keys(movement)})
     return permitted
 
 
 def included_states(caller: Principal, movement: Movement, permitted: Sequence[ProvenState]) -> tuple[ProvenState, ...]:
     """Leave out a list that names a hidden record, and whatever a certificate has no room for."""
+    permitted = without_needless_freeings(movement, permitted)
     return states_that_fit(permitted if caller.sees_all else without_lists_of_others(movement.plan.mrn, permitted))
 
 

@@ -59,6 +59,7 @@ from comity._api.gateway.routes.records import (
 )
 from comity._api.gateway.routes.records import firms as _firms
 from comity._api.gateway.routes.records import fleet as _fleet
+from comity._api.gateway.routes.records import objections as _objections
 from comity._api.gateway.routes.records import trials as _trials
 from comity._api.gateway.routes.records import verdicts as _verdicts
 from comity._api.gateway.routes.records import whereabouts as _whereabouts
@@ -91,6 +92,7 @@ ROUTES = (
     inbound,
     _citations,
     _whereabouts,
+    _objections,
     _verdicts,
     live_lanes,
     truck_hold_list,

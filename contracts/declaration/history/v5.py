@@ -12,8 +12,7 @@ from functools import cache
 from typing import Any
 
 from comity._contracts.declaration import additions
-from comity._contracts.declaration.contract import declaration
-from comity._contracts.declaration.payloads import SCHEMAS
+from comity._contracts.declaration.history.v6 import SCHEMAS_6, declaration_6
 from comity._contracts.declaration.record import (
     ACCEPTED,
     CLEARED,
@@ -60,7 +59,7 @@ _MEANINGS = {
     "cancel_import": "The partner cancels an import declaration that was withdrawn, refused or recorded by mistake.",
 }
 SCHEMAS_5 = without(
-    SCHEMAS | {event: replace(SCHEMAS[event], meaning=meaning) for event, meaning in _MEANINGS.items()},
+    SCHEMAS_6 | {event: replace(SCHEMAS_6[event], meaning=meaning) for event, meaning in _MEANINGS.items()},
     ["retract_note"],
     declare_import=["procedure", "shared"],
     amend_import=["procedure"],
@@ -187,7 +186,7 @@ def _content(escort: Movements) -> tuple[Formerly, ...]:
 def declaration_5(escort: Movements) -> Contract:
     carried = import_trucks.carried(escort.carries_declaration)
     return earlier_version(
-        declaration(escort),
+        declaration_6(escort),
         SCHEMAS_5,
         *_content(escort),
         Formerly(

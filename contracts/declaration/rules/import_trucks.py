@@ -28,8 +28,8 @@ console and `comity inbound assign` also ask when you name a refused truck on an
 gets no task, and must change the cancellation's list itself.
 
 If an import's assigned trip ends before the handover, the import has no truck again. A refused truck that turns back
-stays refused. If its goods may have come again on a new trip, [the importing side is
-asked](docs/reference/verdicts.md#imports).
+stays refused. Its goods may come again on another truck, so [the others wait to be
+freed](docs/reference/verdicts.md#objections).
 """
 
 from __future__ import annotations

@@ -7,8 +7,8 @@ side that has more of those. Pending notes, notes with findings and their retrac
 the list fills up, and the export's trucks cannot be shown to be in order. The log keeps every note.
 
 Retracted findings take three places. So validators refuse a note with findings, on a declaration or a movement, that
-repeats a standing one of its signer in every field. Notes whose texts differ can still fill the list, because no
-program can tell them from further findings.
+repeats a standing one of its signer in every field. Once a side has noted findings on a record eight times, only its
+officers can note more.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ def drop_harmless_note(ctx: Context, after: Declaration) -> Declaration:
     return after if notes == after.notes else after.with_additions(notes=notes)
 
 
-def _with_reference(ctx: Context, record: Declaration, text: str) -> Declaration:
+def with_reference(ctx: Context, record: Declaration, text: str) -> Declaration:
     """Add a note of the contract's own, unless it could push out an adverse one."""
     if len(record.notes) >= MAX_NOTES_KEPT:
         return record
@@ -57,7 +57,7 @@ def note_amended_figures(ctx: Context, after: Declaration) -> Declaration:
     """Add a note after the partner's remarks, because an import does not store when its figures changed."""
     if not any(each.kind == "remark" and each.authority == after.partner for each in after.notes):
         return after
-    return _with_reference(ctx, after, f"the figures of import {ctx.payload['number']} were amended")
+    return with_reference(ctx, after, f"the figures of import {ctx.payload['number']} were amended")
 
 
 # Rejecting the correction instead would let a declarant put it off with one request after another.
@@ -68,7 +68,7 @@ def note_discarded_amendment(ctx: Context, after: Declaration) -> Declaration:
         return after
     text = f"version {after.version} by customs has discarded the amendment"
     request = before.additions.amendment_statement  # version 2 did not store it
-    return _with_reference(ctx, after, text if request is None else f"{text} {request.hex()}")
+    return with_reference(ctx, after, text if request is None else f"{text} {request.hex()}")
 
 
 def _signed_notes(ctx: Context) -> Notes:

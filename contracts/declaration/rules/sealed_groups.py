@@ -19,8 +19,8 @@ The ledger cannot see inside a goods list, which is stored beside it. If only a 
 itself keep open prices out of a new list's items.
 
 Once an import has sealed its values, no later figures of that export may state values openly under the same number,
-even after an amendment, a cancellation or a correction of the number. That protects
-[only this export](docs/start/before-you-go-live.md#known-faults).
+even after an amendment, a cancellation or a correction of the number. Since version 7, neither may those of another
+export under that number.
 
 Only the declarant can publish a group, by naming it in `reveals` of `request_amendment`. That takes effect at once,
 even if customs refuses the amendment.
@@ -34,8 +34,9 @@ from __future__ import annotations
 
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.field_forms import SEALED_GROUPS
-from comity._contracts.declaration.record import Content, Declaration, content_of
+from comity._contracts.declaration.record import Content, Declaration, content_of, load_declaration
 from comity._contracts.declaration.rules.imports import find_import, misnumbered
+from comity._contracts.declaration.rules.shared_numbers import holders_of
 from comity._contracts.declaration.sealed_field_rules import open_fields, sealed_field_kinds
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
@@ -115,11 +116,15 @@ def sealed_groups_stay_sealed(ctx: Context) -> Outcome | None:
     return None
 
 
+def _states_open_value(ctx: Context) -> bool:
+    figures = ctx.payload.get("figures", {"goods": ()})
+    return any("value" in holder for holder in (figures, *figures["goods"]))
+
+
 @refuses(Outcome.SEALED_FIELD_OPENED)
 def sealed_prices_stay_sealed(ctx: Context) -> Outcome | None:
     """The figures have no open value if the export has sealed a price, or if this import has sealed its values."""
-    figures = ctx.payload.get("figures", {"goods": ()})
-    if not any("value" in holder for holder in (figures, *figures["goods"])):
+    if not _states_open_value(ctx):
         return None
     if _protected_kinds(ctx).intersection(SEALED_GROUPS["prices"]):
         ctx.detail = "figures: expected values as commitments, because the export declaration has sealed its own"
@@ -130,6 +135,32 @@ def sealed_prices_stay_sealed(ctx: Context) -> Outcome | None:
     else:
         return None
     return Outcome.SEALED_FIELD_OPENED
+
+
+def _sealed_number_key(ctx: Context) -> str:
+    return f"sealed_number/{ctx.issuer.country.lower()}/{ctx.payload['number']}"
+
+
+@refuses(Outcome.SEALED_FIELD_OPENED)
+def shared_values_stay_sealed(ctx: Context) -> Outcome | None:
+    """The figures have no open value if this import has sealed its values on another export."""
+    if not _states_open_value(ctx):
+        return None
+    number = ctx.payload["number"]
+    exports = [load_declaration(ctx.working, ucr) for ucr in holders_of(ctx, number)]
+    is_sealed = any(_has_sealed_values(export, number) for export in filter(None, exports))
+    if not is_sealed and not ctx.working.has(_sealed_number_key(ctx)):
+        return None
+    ctx.detail = "figures: expected values as commitments, because this import has sealed its own on another export"
+    return Outcome.SEALED_FIELD_OPENED
+
+
+def remember_sealed_number(ctx: Context, after: Declaration) -> Declaration:
+    """Store for all exports that an import has dropped sealed values, because the index may cease to lead here."""
+    number = ctx.payload["number"]
+    if _has_sealed_values(ctx.record, number) and not _has_sealed_values(after, number):
+        ctx.working.put(_sealed_number_key(ctx), ("value",))
+    return after
 
 
 def remember_sealed_kinds(ctx: Context, after: Declaration) -> Declaration:

@@ -78,6 +78,7 @@ enough to follow an ordinary crossing.
     - `queries`: what other contracts ask
     - `assigned_imports`: the imports of a trip that was given up
     - `second_attempts`: the trucks that may have its goods
+    - `objections`: the goods that customs have objected to
 
 7. Interventions
     - `stops`: incidents, time limits and undoing
@@ -96,6 +97,7 @@ enough to follow an ordinary crossing.
 9. Safeguards against cheating
     - `terminals`: keeps a terminal to its steps
     - `yards`: when a yard has a say
+    - `late_reports`: its bad news after the discharge
     - `room`: nobody fills a list for the others
     - `second_source`: an officer's answer that needs support
     - `passed_stops`: a truck that drove through a stop

@@ -23,6 +23,7 @@ from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.equipment_history import record_equipment_history
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.lanes import update_clearances
+from comity._contracts.escort.rules.objections import record_returned_goods, store_open_objections
 from comity._contracts.escort.rules.passed_stops import judge_passed_stops
 from comity._contracts.escort.rules.quantities import agrees
 from comity._contracts.escort.rules.room import trim_lists
@@ -93,8 +94,12 @@ def commit(draft: MovementDraft) -> Movement:
         settle(draft)
     if rules.drops_wrong_declarations and draft.plan is not draft.record.plan:
         forget_dropped_lots(draft)
+    if rules.records_objections:
+        record_returned_goods(draft)
     if rules.refusals_stay_with_goods:
         follow_goods(draft)
+    if rules.records_objections:
+        store_open_objections(draft)
     if rules.imports_follow_goods:
         release_assignments(draft)
         mark_open_refusals(draft)
@@ -109,10 +114,8 @@ def commit(draft: MovementDraft) -> Movement:
 
 def _returns_goods_for_health(draft: MovementDraft) -> bool:
     """Return whether the statement refuses the goods or takes some back, and gives `health` as the reason."""
-    timeline, reasons = draft.timeline, [draft.payload.get("reason_code")]
-    if timeline.rulings is not draft.before.rulings:
-        reasons = [each.reason_code for each in timeline.rulings[-1].signatures]
-    if "health" not in reasons:
+    timeline = draft.timeline
+    if "health" not in draft.reason_codes:
         return False
     refuses = any(what in (StepKind.SENT_BACK, StepKind.HANDOVER_REFUSED) for what, _ in draft.new_steps)
     earlier, now = (

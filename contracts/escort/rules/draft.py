@@ -133,6 +133,13 @@ class MovementDraft:
         return payload.get("reason_code", ""), shortened(payload.get("reason", payload.get("note", "")))
 
     @property
+    def reason_codes(self) -> list[str]:
+        """The statement's reason code, or those of both sides if it completes a ruling. Words alone have none."""
+        if self.timeline.rulings is not self.before.rulings:
+            return [each.reason_code for each in self.timeline.rulings[-1].signatures]
+        return [self.payload.get("reason_code", "")]
+
+    @property
     def custodian(self) -> str:
         """The authority that has custody."""
         return self.timeline.custody[-1].authority

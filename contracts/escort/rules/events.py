@@ -44,7 +44,12 @@ from comity._contracts.escort.rules.goods_lines import amended_lines_are_few_eno
 from comity._contracts.escort.rules.guards import has_occasion, reason_is_given
 from comity._contracts.escort.rules.lanes import seals_are_as_many_as_expected
 from comity._contracts.escort.rules.listed_producers import officer_checks_listed_producers
-from comity._contracts.escort.rules.notes import officer_records_lift, sender_is_not_the_suspect, sender_may_settle_note
+from comity._contracts.escort.rules.notes import (
+    lane_settles_own_note,
+    officer_records_lift,
+    sender_is_not_the_suspect,
+    sender_may_settle_note,
+)
 from comity._contracts.escort.rules.result_checks import (
     ResultCheck,
     goods_may_start,
@@ -534,6 +539,7 @@ def _notes(rules: Rules) -> Iterator[Event]:
             guards.note_refers_to_what_exists,
             *only_if(rules.general_events_suffice, guards.recovery_can_begin),
             *only_if(rules.protects_notes, sender_may_settle_note, sender_is_not_the_suspect, officer_records_lift),
+            *only_if(rules.lanes_settle_own_notes, lane_settles_own_note),
         ),
         change=reports.note,
     )

@@ -2,11 +2,11 @@
 
 ### Settling a pending note
 
-Any officer, system or terminal of the side that wrote a pending note can settle it. But an officer may doubt that very
-system or terminal. So on a movement, **only an officer settles an officer's note that has a `sha256`**, or declines a
-retraction. A system can still settle a note of the kind `laboratory`, because results arrive that way. Nobody
-settles a note whose `sha256` is the statement of a note about themselves, as in
-[a recall](docs/reference/recalls.md#recalls), or retracts its result.
+Any officer or system of the side that wrote a pending note can settle it, and a lane can settle its own. But an
+officer may doubt that very system. So on a movement, **only an officer settles an officer's note that has a `sha256`**,
+or declines a retraction. A system can still settle a note of the kind `laboratory`, because results arrive that way.
+Nobody settles a note whose `sha256` is the statement of a note about themselves, as in [a
+recall](docs/reference/recalls.md#recalls), or retracts its result.
 """
 
 from __future__ import annotations
@@ -48,6 +48,17 @@ def sender_may_settle_note(ctx: Context) -> Outcome | None:
     if OFFICER in ctx.issuer.roles or not any(_needs_officer(ctx, each) for each in settled):
         return None
     ctx.detail = "settles: only an officer can settle that note"
+    return Outcome.OFFICER_NEEDED
+
+
+# "Settling a pending note": the key of one lane must not end another's inquiry.
+@refuses(Outcome.OFFICER_NEEDED)
+def lane_settles_own_note(ctx: Context) -> Outcome | None:
+    """A terminal settles only a note that it wrote."""
+    settled = (each for each in timeline_of(ctx.record).notes if each.statement == ctx.payload.get("settles"))
+    if not {OFFICER, SYSTEM}.isdisjoint(ctx.issuer.roles) or all(each.by == ctx.issuer.id for each in settled):
+        return None
+    ctx.detail = "settles: a lane can settle only its own note"
     return Outcome.OFFICER_NEEDED
 
 

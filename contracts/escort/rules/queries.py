@@ -9,7 +9,7 @@ from comity._contracts.declaration.given_up_trips import given_up_trips
 from comity._contracts.declaration.recognised_content import recognised_content
 from comity._contracts.declaration.record import Content, Declaration
 from comity._contracts.declaration.required_documents import declared_goods
-from comity._contracts.escort.account import account, crossed_at_ms
+from comity._contracts.escort.account import account, crossed_at_ms, last_handover
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import REFUSED, Movement, load_movement
@@ -149,6 +149,15 @@ def is_with_destination(ctx: Context, mrn: str) -> bool:
     """Return whether the destination side has custody of a movement."""
     record = load_movement(ctx.working, mrn)
     return record is not None and record.custody.authority == record.plan.destination
+
+
+def handover_time_ms(ctx: Context, mrn: str) -> int | None:
+    """Return when the handover of a movement with the statement's declaration was recorded, if it has one."""
+    record = load_movement(ctx.working, mrn)
+    if record is None or ctx.record.ucr not in record.came_with():
+        return None
+    handover = last_handover(record.plan, timeline_of(record))
+    return None if handover is None else handover.recorded_ms
 
 
 def can_follow(ctx: Context, declaration: Declaration, content: Content) -> bool:

@@ -25,8 +25,9 @@ dispute at the handover, the receiving gate must then accept the truck again.
   release the guarantee for its duties before a shortage is known. For two hours after the discharge, the lane that
   signed the arrival still stops a truck whose net mass differs.
 - **The movement is closed.** A `read` is still recorded, but opens no finding and changes no verdict, because the truck
-  may be on another trip. Report a broken seal or a shortage with a `note` that has the result `findings`. To cover the
-  road to an inland office, keep the movement open as far as that office.
+  may be on another trip. Report a broken seal or a shortage with a `note` that has the result `findings`. Only
+  [a yard's report](docs/reference/terminals.md#what-a-yard-may-send) becomes a note by itself. To cover the road to an
+  inland office, keep the movement open as far as that office.
 - **An alarm is real but harmless**, such as radiation from potash. Answer its finding `misread`, and give the cause as
   the reason. After `confirmed`, the crossing is not in order.
 - **The truck carries parcels.** They cross under one declaration, with a list of them (`manifest`), and a finding

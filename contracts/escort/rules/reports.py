@@ -21,6 +21,7 @@ from comity._contracts.escort.rules.attendance import note_for_figures, note_sta
 from comity._contracts.escort.rules.destination import record_discrepancy, recover
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import open_finding
+from comity._contracts.escort.rules.late_reports import note_late_report
 from comity._contracts.escort.rules.notes import change_notes
 from comity._contracts.escort.rules.outage import is_overtaken, note_arrival, note_kept_back
 from comity._contracts.escort.rules.readings import append_reading, record_non_custodian_reading, record_reading
@@ -46,6 +47,8 @@ def read(ctx: Context, draft: MovementDraft) -> None:
         draft.happened_ms = max(draft.signed_s * 1000, draft.plan.planned_ms)
         append_reading(draft, None)
         return
+    if draft.rules.yards_report_late:
+        note_late_report(ctx, draft)
     note_arrival(draft)
     if draft.passage.get("step") == WEIGH_OUT and "tare_g" in draft.payload:
         _add_mass_on_arrival(draft)

@@ -2,6 +2,7 @@
 
 A refusal names a trip. If that trip gives up its goods, only the trucks that load afterwards can have them. A
 certificate shows no other trip, so each movement stores these predecessors itself. The refusal may be recorded later.
+Since version 12 they last only until the handover, when `objections` takes over.
 
 The export has a row with its given-up trips. Each has a count of *successors*: the trucks that name it as a predecessor
 and still have goods of that export. For example:
@@ -15,6 +16,7 @@ from __future__ import annotations
 
 from comity._contracts.declaration.given_up_trips import given_up_trips, store_given_up_trips
 from comity._contracts.declaration.import_decisions import Concern, decisions_on, possibly_refuses, trip_tag
+from comity._contracts.declaration.objections import take_over_objections
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.timeline import (
@@ -51,6 +53,8 @@ def follow_goods(draft: MovementDraft) -> None:
         _follow_other_trips(draft, before.get(ucr, absent), after.get(ucr, absent), successors)
         _list_own_trip(draft, before.get(ucr, absent), after.get(ucr, absent), successors)
         if successors != stored:
+            if draft.rules.records_objections:
+                take_over_objections(draft.working, ucr)
             store_given_up_trips(draft.working, ucr, successors)
 
 

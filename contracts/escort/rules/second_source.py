@@ -81,6 +81,8 @@ from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_
 
 # Of two different witnesses, at least one is not the officer who answers.
 _WITNESSES_KEPT = 2
+# The largest difference that the key of one lane can set aside.
+_OUTVOTED_ALONE_G = 1_000_000
 
 
 # "A second source": it would be none if one officer could give both answers.
@@ -147,8 +149,8 @@ def update_second_sources(draft: MovementDraft) -> None:
         if is_ruled and each.recorded_ms <= min(first.recorded_ms for first in draft.before.proposals or (each,)):
             for _, officer, *_ in timeline.rulings[-1].signatures:
                 _add_witness(draft, each, officer)
-        elif each.answer_statement == draft.statement and _is_corrected_mass(each):
-            # Its witnesses so far have borne out the mass that this answer replaces.
+        elif each.answer_statement == draft.statement and _needs_officer(draft, each):
+            # Its witnesses so far are the outvoting scale, or have borne out the mass that this answer replaces.
             others = (witness for witness in draft.additions.witnesses if witness.finding != each.number)
             draft.amend_additions(witnesses=tuple(others))
         elif each.answer_statement == draft.statement:
@@ -199,6 +201,8 @@ def _needs_source(draft: MovementDraft, finding: Finding) -> bool:
     if finding.verdict and draft.before.phase != CLOSED and _adopters(draft.timeline, finding):
         return True
     if finding.answer_statement == draft.statement:
+        if draft.outvoted_scale is not None and _is_large_outvote(draft, finding):
+            return True
         overrules = finding.verdict == MISREAD and finding.answered_by != BY_RULE and not draft.is_ruling
         is_retraction = (
             finding.kind == FindingKind.REPORTED
@@ -224,8 +228,17 @@ def _adopters(timeline: Timeline, finding: Finding) -> list[str]:
     return [each.by for each in since for name, _, new in each.changes if name == "seals" and finding.subject in new]
 
 
-def _is_corrected_mass(finding: Finding) -> bool:
-    return (finding.kind, finding.verdict) == (FindingKind.MASS, CONFIRMED)
+def _needs_officer(draft: MovementDraft, finding: Finding) -> bool:
+    """Return whether no further weighing can support the answer."""
+    is_corrected_mass = (finding.kind, finding.verdict) == (FindingKind.MASS, CONFIRMED)
+    return is_corrected_mass or _is_large_outvote(draft, finding)
+
+
+def _is_large_outvote(draft: MovementDraft, finding: Finding) -> bool:
+    is_outvoted = (finding.kind, finding.answered_by) == (FindingKind.MASS, BY_RULE)
+    if not is_outvoted or not draft.rules.large_outvote_needs_officer:
+        return False
+    return abs(int(finding.seen or 0) - int(finding.expected or 0)) > _OUTVOTED_ALONE_G
 
 
 def _is_source(draft: MovementDraft) -> bool:
@@ -242,7 +255,7 @@ def _is_source(draft: MovementDraft) -> bool:
 
 def _bears_out_record(draft: MovementDraft, reading: Reading, finding: Finding) -> bool:
     """Return whether somebody else has since read what the finding was about, and found it as on record."""
-    if reading.by == finding.by or was_signed_before(draft.signed_s, finding) or _is_corrected_mass(finding):
+    if reading.by == finding.by or was_signed_before(draft.signed_s, finding) or _needs_officer(draft, finding):
         return False
     if finding.kind.startswith("seal_"):
         intact = {seal for seal, state in reading.seals or () if state == states.INTACT}

@@ -14,7 +14,8 @@ A yard belongs to a trader, so it has none of a customs lane's powers. It sends 
 
 A truck may stand at a barrier until its next step, and at the last one for two hours after the discharge. A `read` at
 any other time is only a report: its differences become findings, and it changes no fact. That is how a yard reports a
-broken seal late.
+broken seal late. After the discharge, a seal that is not intact or a text in `found` becomes a pending note, until
+customs give a result.
 
 A yard may weigh, load and seal again to correct itself or another yard, and may close its own poor reading by reading
 again. **It replaces nothing of customs, and outvotes nobody:**

@@ -17,6 +17,7 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, open_client, require_contract_versions, signing_as
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.inbound_comparison import compare
+from comity._nodes.cli.declarations.inbound_freeing import free
 from comity._nodes.cli.declarations.inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
@@ -280,3 +281,6 @@ def assign(
         },
         **arguments,
     )
+
+
+inbound.add_command(free)

@@ -45,13 +45,16 @@ def answer_steps(export: _View, mrns: Collection[str], *, frees: bool) -> Iterat
 
 
 def open_questions(export: _View, tasks: Sequence[_View] = ()) -> Iterator[str]:
-    """Yield each question of the export's tasks `assign_import`, with the commands that answer it."""
-    reloaded = {task.about for task in map(read_task, tasks) if task.code == "reloaded"}
+    """Yield each question of the export's tasks `assign_import` and `free_trucks`, with the commands that answer it."""
     for declared in all_imports(export):
-        if declared["since"]["statement"] in reloaded:
-            yield _reloading_question(export["ucr"], declared)
-        elif "question" in declared:
+        if "question" in declared:
             yield "\n  ".join(_question_lines(export["ucr"], declared))
+    for task in (task for task in map(read_task, tasks) if task.code == "objection"):
+        yield (
+            f"Trucks of {export['ucr']} are in doubt, because {task.detail}. Do any have those goods?\n"
+            "  Name those in a refusal, with `comity inbound cancel` or `comity inbound assign`.\n"
+            f"  Then free the others: comity inbound free {export['ucr']}"
+        )
 
 
 def conflict_questions(described: _View) -> Iterator[str]:
@@ -88,17 +91,6 @@ def procedure_questions(export: _View) -> Iterator[str]:
             )
         else:
             yield f"By {number}, goods are destroyed, abandoned or sent back. Whose are they?\n  {refusal}"
-
-
-def _reloading_question(ucr: str, declared: _View) -> str:
-    number = declared["number"]
-    assign = f"comity inbound assign --ucr {ucr} {number} --cancellation {declared['since']['statement']}"
-    return (
-        f"{number} refuses the goods of {', '.join(declared['movements'])}. A refused trip was given up, and another "
-        "truck has loaded since. Which trucks have refused goods now?\n"
-        f"  name them all, and drop that trip: {assign} MRN... --drop MRN\n"
-        f"  none, which ends the refusal: {assign} --none"
-    )
 
 
 def _question_lines(ucr: str, declared: _View) -> Iterator[str]:

@@ -22,7 +22,7 @@ from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.containment import ContainedError, is_machine_error
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
-from comity._contracts.queries.repeated_notes import repeated_findings
+from comity._contracts.queries.note_floods import note_flood
 from comity._contracts.queries.terminal_gaps import new_terminal_gap
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger.algorithms import PublicKey
@@ -56,7 +56,7 @@ def precheck_payload(chain: Chain, statement: Statement) -> Rejected | None:
         try:
             if not has_goods:
                 working = WorkingSet(chain.state)
-                fault = repeated_findings(working, statement) or new_terminal_gap(working, chain.state, statement)
+                fault = note_flood(working, statement) or new_terminal_gap(working, chain.state, statement)
                 return _refusal_if_new(chain, statement, fault)
             return _refusal_of_mistyped_mass(chain, statement) or _rejection_by_contract(chain, statement)
         except ReleaseNeeded:  # the ledger needs a newer release

@@ -23,7 +23,7 @@ import structlog
 
 from comity._api.proto import validator_pb2
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.queries.repeated_notes import reports_findings
+from comity._contracts.queries.note_floods import reports_findings
 from comity._contracts.registry.record import participant_key
 from comity._ledger.cbor import encode
 from comity._ledger.chain.chain import Chain

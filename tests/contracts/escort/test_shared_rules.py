@@ -6,6 +6,7 @@ import pytest
 
 from comity._contracts.escort import dismissals, holds, lane_steps, proposals
 from comity._contracts.escort.additions import PoorReading
+from comity._contracts.escort.timeline import RulingSignature
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts.escort.rules.drafts_support import COLLEAGUE, SEAL, customs_post
 from tests.contracts.verdict.records_support import (
@@ -37,7 +38,11 @@ STOP = step("held", by=CN)
     [
         (MISREAD, {}, True),
         (MISREAD._replace(answered_by="rule"), {}, False),
-        (MISREAD, {"rulings": (ruling()._replace(signatures=((HOME, KZ, OTHER_STATEMENT, "", ""),)),)}, False),
+        (
+            MISREAD,
+            {"rulings": (ruling()._replace(signatures=(RulingSignature(HOME, KZ, OTHER_STATEMENT, "", ""),)),)},
+            False,
+        ),
         (MISSING_SEAL, {"poor_readings": (UNREAD_SEAL,)}, False),
         (MISSING_SEAL, {"poor_readings": (UNREAD_SEAL._replace(by=FAR),)}, True),
         (MISSING_SEAL, {"poor_readings": (UNREAD_SEAL._replace(expected="OTHER"),)}, True),

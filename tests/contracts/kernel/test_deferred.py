@@ -33,7 +33,7 @@ def test_a_name_is_imported_only_on_first_use():
 
 def test_only_the_versions_in_which_scales_outvote_each_other_add_tasks_to_the_registry():
     listings = {version: contract.listing for (name, version), contract in CONTRACTS.items() if name == "escort"}
-    assert [version for version, listing in listings.items() if listing and listing.adds_tasks] == [*range(5, 12)]
+    assert [version for version, listing in listings.items() if listing and listing.adds_tasks] == [*range(5, 13)]
 
 
 def test_asking_for_another_attribute_loads_nothing():

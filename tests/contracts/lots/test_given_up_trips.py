@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 import pytest
 
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, KZ, KZ_SYSTEM, MACHINES, REJECTIONS, WHY, MemoryPost
-from tests.support.lots.checks import verdict
+from tests.support.lots.checks import own_verdict
 from tests.support.lots.lot import Lot
 
 CANCELLATIONS = ({"refused": True}, {}, {"reason_code": "data_error"}, {"reason_code": "data_error", "refused": False})
@@ -124,8 +124,10 @@ class Story(Lot):
     def check(self):
         for mrn in self.trucks_in("discharged"):
             is_refused = any(each.refuses and (each.listed is None or mrn in each.named) for each in self.imports)
-            assert not (is_refused and verdict(self.post, mrn) == "yes"), f"{mrn} is refused, but in order"
-            assert verdict(self.post, mrn) != "not_yet" or self.partners_tasks(), f"{mrn} waits, but nobody is asked"
+            assert not (is_refused and own_verdict(self.post, mrn) == "yes"), f"{mrn} is refused, but in order"
+            assert own_verdict(self.post, mrn) != "not_yet" or self.partners_tasks(), (
+                f"{mrn} waits, but nobody is asked"
+            )
         for declared in (each for each in self.imports if each.listed is not None):
             assert self.stored(declared).get("movements") == sorted(declared.listed)
             assert self.stored(declared)["receipt"] == declared.receipt
@@ -144,7 +146,7 @@ class Story(Lot):
             for declared in self.imports:
                 self.decides("cancel", declared)
                 self.decides("assign", declared, movements=others)
-            assert verdict(self.post, good) == "yes", "an officer cannot free a good truck"
+            assert own_verdict(self.post, good) == "yes", "an officer cannot free a good truck"
 
 
 @pytest.mark.parametrize("seeds", [(0, 12, 37), range(300)], ids=["few", "many"])

@@ -8,6 +8,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, GATE, KZ, KZ_SYSTEM, WHY, MemoryPost, T
 from tests.support.lots.checks import routine_obstacle, verdict
 from tests.support.lots.lot import Lot
+from tests.support.lots.mishaps import freeing_tasks
 from tests.support.lots.second_attempts import Story
 
 NOT_ALLOWED = "movement_transition_not_allowed"
@@ -21,11 +22,11 @@ def test_a_refused_load_is_never_in_order_until_china_frees_it(seeds):
 
 def test_the_model_finds_the_faults_of_escort_10():
     broken = {promise for seed in range(150) for promise in Story(MemoryPost(10), seed).play()}
-    assert broken >= {"yes with a refused load", "a no improves without China", "a routine step for a refused load"}
+    assert broken >= {"a no improves without China", "a routine start for a refused load"}
 
 
-def lot_of(loads, escort=11):
-    return Lot(0, 30 * loads, MemoryPost(escort))
+def lot_of(loads):
+    return Lot(0, 30 * loads, MemoryPost())
 
 
 def truck(lot, until):
@@ -47,12 +48,11 @@ def cancel_plan(lot, mrn):
 
 
 def is_asked(lot):
-    return [task.code for task in lot.post.tasks("declaration", lot.post.declaration(lot.ucr))].count("reloaded") == 1
+    return bool(freeing_tasks(lot.post, lot.ucr))
 
 
-@pytest.mark.parametrize("escort", [10, 11])
-def test_china_is_asked_when_an_exports_only_load_comes_again(escort):
-    lot = lot_of(1, escort)
+def test_china_is_asked_when_an_exports_only_load_comes_again():
+    lot = lot_of(1)
     first = truck(lot, "handed_over")
     lot.declare(1, "cancel")
     lot.post.do("send_back", CN, first, {"reason_code": "health"})
@@ -63,8 +63,7 @@ def test_china_is_asked_when_an_exports_only_load_comes_again(escort):
     lot.declare(2, "release", tonnes=30)
     lot.do("assign", 2, movements=[second])
 
-    assert (verdict(lot.post, second), lot.partners_tasks()) == ("not_yet", ["assign_import"])
-    assert lot.view()["imports"][0]["question"]["only_truck"] == second
+    assert (verdict(lot.post, second), lot.partners_tasks()) == ("not_yet", ["free_trucks"])
     lot.do("assign", 1, movements=[first, second])
     assert (verdict(lot.post, second), is_asked(lot)) == ("no", False)
 
@@ -96,36 +95,6 @@ def test_a_truck_whose_return_is_never_recorded_leaves_its_goods_in_doubt(side, 
     assert (verdict(lot.post, truck(lot, "discharged")), is_asked(lot)) == ("not_yet", True)
 
 
-def test_only_the_trucks_that_start_after_the_return_are_in_doubt():
-    lot = lot_of(4)
-    refused, earlier, sealed = truck(lot, "started"), truck(lot, "started"), truck(lot, "sealed")
-    turn_back(lot, refused)
-    later = truck(lot, "discharged")
-    refuse(lot, refused)
-
-    verdicts = [
-        verdict(lot.post, mrn) for mrn in (*(lot.post.on(each, "discharged") for each in (earlier, sealed)), later)
-    ]
-
-    assert (verdicts, is_asked(lot)) == (["yes", "not_yet", "not_yet"], True)
-
-
-def test_the_question_comes_with_the_loading_and_goes_with_that_plan():
-    lot = lot_of(2)
-    refused = truck(lot, "started")
-    refuse(lot, refused)
-    turn_back(lot, refused)
-    second = truck(lot, "planned")
-    assert not is_asked(lot)
-
-    lot.post.on(second, "sealed")
-    assert is_asked(lot)
-    assert "may have loaded them" in routine_obstacle(lot.post, second)
-
-    cancel_plan(lot, second)
-    assert not is_asked(lot)
-
-
 @pytest.mark.parametrize("who", [CN, CN_SYSTEM])
 def test_a_cancelled_plan_stays_on_the_list_and_can_be_signed_again(who):
     lot = lot_of(3)
@@ -133,10 +102,10 @@ def test_a_cancelled_plan_stays_on_the_list_and_can_be_signed_again(who):
     refuse(lot, arrived, planned)
 
     cancel_plan(lot, planned)
-    assert (verdict(lot.post, arrived), verdict(lot.post, other), lot.partners_tasks()) == ("no", "yes", [])
+    assert (verdict(lot.post, arrived), verdict(lot.post, other)) == ("no", "not_yet")
 
     lot.do("assign", 1, who=who, movements=[planned], frees=[arrived])
-    assert (verdict(lot.post, arrived), verdict(lot.post, truck(lot, "discharged"))) == ("yes", "not_yet")
+    assert (verdict(lot.post, arrived), verdict(lot.post, truck(lot, "discharged"))) == ("not_yet", "not_yet")
 
 
 def test_a_refusal_whose_plans_are_all_cancelled_stands_against_the_only_truck():
@@ -178,9 +147,9 @@ def test_a_refused_truck_leaves_no_part_of_its_goods_at_home(how, state, result)
 
 
 @pytest.mark.parametrize(("how", "state"), [("load", "loaded"), ("seized", "started"), ("undo", "started")])
-def test_a_refused_truck_that_went_on_puts_no_other_in_doubt(how, state):
+def test_a_refused_truck_that_has_ended_abroad_puts_no_earlier_one_in_doubt(how, state):
     lot = lot_of(3)
-    refused, planned = truck(lot, state), truck(lot, "planned")
+    refused = truck(lot, state)
     lot.declare(2)
     lot.do("assign", 2, movements=[refused])
     if how == "undo":
@@ -191,8 +160,7 @@ def test_a_refused_truck_that_went_on_puts_no_other_in_doubt(how, state):
     lot.post.on(refused, "discharged")
     other = truck(lot, "discharged")
 
-    refuse(lot, refused, planned)
-    cancel_plan(lot, planned)
+    refuse(lot, refused)
 
     assert (verdict(lot.post, refused), verdict(lot.post, other), is_asked(lot)) == ("no", "yes", False)
 
@@ -321,30 +289,3 @@ def test_a_rulings_first_signature_clears_no_trip():
     post.do("end", KZ, later, {"result": "cancelled", **WHY})
     post.do("rule", KZ, mrn, {"result": "lost", "happened_ms": post.now_ms, **WHY})
     assert mrn in given_up_trips(WorkingSet(post.state), lot.ucr)
-
-
-@pytest.mark.parametrize(("state", "event"), [("sealed", "read"), ("sealed", "rule"), ("started", "amend")])
-def test_forgetting_a_reopened_trip_frees_only_the_trucks_that_load_afterwards(state, event):
-    lot = lot_of(4)
-    post = lot.post
-    mrn = truck(lot, state)
-    refuse(lot, mrn, truck(lot, "discharged"))
-    post.do("end", KZ, mrn, {"result": "returned" if state == "started" else "cancelled", **WHY})
-    ending = post.last_statement.id
-    later = truck(lot, "sealed")
-    post.do("undo", KZ, mrn, {"statement": ending, **WHY})
-    post.do("end", KZ, later, {"result": "cancelled", **WHY})
-    cancellation = post.last_statement.id
-    assert mrn in given_up_trips(WorkingSet(post.state), lot.ucr)
-
-    payloads = {
-        "read": {"mass_g": 45 * T},
-        "rule": {"result": "lost", "happened_ms": post.now_ms, **WHY},
-        "amend": {"limit_s": 90_000, **WHY},
-    }
-    post.do(event, KZ, mrn, payloads[event])
-    assert verdict(post, truck(lot, "discharged")) == "yes"
-    post.do("undo", KZ, later, {"statement": cancellation, **WHY})
-    assert not is_asked(lot)
-    assert verdict(post, post.on(later, "discharged")) == "not_yet"
-    assert verdict(post, post.on(mrn, "discharged")) == "no"

@@ -11,5 +11,5 @@ def scenes():
 
 @pytest.fixture(scope="session")
 def earlier_scenes():
-    """Under the contracts of release 0.12.0."""
-    return all_scenes(10)
+    """Under the contracts of release 0.13.0."""
+    return all_scenes(11)

@@ -56,11 +56,10 @@ EXEMPTIONS = (
     ),
     Exemption(
         "an exporter, or its customs",
-        "can put the goods under another recognised document or declaration before the start. A spare certificate that "
-        "was presented before the stop also counts, unless the truck's own is reserved for it. So does one that an "
-        "amendment cites, once both sides have accepted that. Neither removes a note from the truck's verdict. But "
-        "its customs can end the trip and plan a new one, or misstate the load's `shares` until a spare has taken the "
-        "document's place. The note or the stop then stays only on that document.",
+        "can put the goods under another recognised document or declaration before the start. A stopped document that "
+        "the export still cites, or was presented with, makes its trucks wait for the importing side. But an amendment "
+        "that both sides accept can drop the citation before any truck crosses. The stop then stays only on that "
+        "document.",
         (2, 3),
         lambda found: (
             found.scene.name == "sealed: certificate refused"

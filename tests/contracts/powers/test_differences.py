@@ -23,19 +23,16 @@ def test_the_newest_versions_are_compared():
 
 @pytest.mark.parametrize("seeds", [range(4), range(4, 1000)], ids=["few", "many"])
 def test_random_histories_differ_only_as_the_changelog_says(earlier_scenes, seeds):
-    differences = differences_of(earlier_scenes, seeds)
-
-    assert differences
-    assert unexplained(differences) == []
+    assert unexplained(differences_of(earlier_scenes, seeds)) == []
 
 
 def test_the_histories_of_the_last_releases_own_tests_differ_only_as_the_changelog_says():
-    assert unexplained(recorded_histories("0.12.0")) == []
+    assert unexplained(recorded_histories("0.13.0")) == []
 
 
 def test_a_planted_regression_is_noticed(earlier_scenes, monkeypatch):
     def forgetful(draft, original=readings.open_reported_findings):
-        return None if draft.rules.signers_share_room else original(draft)
+        return None if draft.rules.records_objections else original(draft)
 
     monkeypatch.setattr(readings, "open_reported_findings", forgetful)
 

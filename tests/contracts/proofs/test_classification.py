@@ -24,7 +24,8 @@ OTHER_EVENTS = {
         release_loaded resolve_overdue resume retract_note rule seal seen start take_back unload""",
     "declaration": """accept accept_amendment amend_import assign_import attach cancel_import clear clear_import control
         control_import control_result correct correct_number declare_import lodge name_carrier note refuse_amendment
-        refuse_invalidation register release release_import request_amendment request_invalidation retract_note""",
+        refuse_invalidation register release release_import request_amendment request_invalidation retract_note
+        free_trucks""",
 }
 
 

@@ -58,6 +58,9 @@ FIELDS = {
     "Finding": """kind subject expected seen verdict reason_code answered_by answered_ms
         | number line answer_statement |""",
     "Amendment": "changes reason_code | |",
+    "FieldChange": "field new | old |",
+    "RulingSignature": "reason_code | |",
+    "OpenObjection": "ucr number | |",
     "Proposal": "event | terms reason_code |",
     "Ruling": "result goods_g signatures | paper_sha256 signed_on |",
     "Breach": "kind | subject |",
@@ -66,7 +69,7 @@ FIELDS = {
         | load_number load_changed_ms list_rulings keeps_documents""",
     "Removal": "fate | ucr container mass_g abroad undeclared hs |",
     "Part": "| ucr hs mass_g |",
-    "escort.additions.Additions": """awaiting_second predecessors
+    "escort.additions.Additions": """awaiting_second predecessors objections
         | burns_fuel seal_count tare_unknown poor_readings assistance vehicle_changes witnesses tare_basis
         container_tares weather_gains calls blockages referrals stand_ins
         | clearances tare_has_containers by_crane tags""",

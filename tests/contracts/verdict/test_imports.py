@@ -54,8 +54,8 @@ def test_the_whole_export_answers_for_every_truck():
 
 
 def test_the_partner_is_asked_about_an_examination_only_in_a_lot():
-    assert coverage.awaiting_assignment(export(EXAMINED)) == []
-    assert coverage.awaiting_assignment(export(EXAMINED, trucks=2)) == [EXAMINED]
+    assert coverage.import_questions(export(EXAMINED)) == []
+    assert coverage.import_questions(export(EXAMINED, trucks=2)) == [coverage.ImportQuestion(EXAMINED)]
 
 
 def test_a_list_that_may_lack_an_import_is_not_shown_whatever_is_released():

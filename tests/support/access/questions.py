@@ -141,6 +141,7 @@ def _of_official_documents(story: s.AccessStory[Any]) -> Iterator[Question]:
     yield Question(f"/v1/documents/{s.CERTIFICATE}/status-proof")
     yield Question(f"/v1/documents/{s.CERTIFICATE}/files/{sha256(story.original).hexdigest()}", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/required-documents")
+    yield Question(f"/v1/declarations/{s.UCR}/objections")
     yield Question(f"/v1/movements/{s.MRN}/required-documents", found=_listed("kinds", "kind"))
     yield Question(f"/v1/movements/{s.MRN}/obstacles")
     yield Question("/v1/fleet/obstacles")

@@ -128,6 +128,8 @@ def _values(target, country):
         **_same("line seal_count trips hours", [1]),
         **_same("declarations taken_off", [[ucr], [target.subjects.get("other declaration", ucr)]]),
         **_same("movements frees", [[target.mrn]]),
+        "handover": [target.mrn],
+        "objections": [0, 1],
         **_same("new_seals add_seals", new_seals),
         **{f"escort.{event}.seals": new_seals for event in ("seal", "resolve", "send_back", "resume", "amend")},
         **{name: [value] for name, value in ruled.items()},

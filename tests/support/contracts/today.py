@@ -38,6 +38,8 @@ class Today(c.MemoryLedger):
 def versions_with(escort: int) -> dict[str, int]:
     """The newest versions that were released together with a version of `escort`."""
     versions = {**newest_versions(), "escort": escort}
+    if escort < 12:
+        versions |= {"declaration": 6}
     if escort < 11:
         versions |= {"document": 3, "weather": 1}
     if escort < 10:

@@ -27,6 +27,12 @@ def verdict(post, mrn):
     return verdict_of(summarise_in_state(post.movement(mrn), post.state).remarks)
 
 
+def own_verdict(post, mrn):
+    """Return the verdict without the doubt about other trucks' goods, which `mishaps` has a model of."""
+    remarks = summarise_in_state(post.movement(mrn), post.state).remarks
+    return verdict_of([each for each in remarks if each.topic != "objection"])
+
+
 def routine_obstacle(post, mrn):
     """Return why Kazakhstan's connector leaves a truck's next step to an officer, or None."""
     rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_attested_tare=False)))
@@ -41,7 +47,7 @@ def routine_obstacle(post, mrn):
 def broken_promises(year, truck):
     post = year.post
     summary = summarise_in_state(post.movement(truck.mrn), post.state)
-    answer = verdict_of(summary.remarks)
+    answer = own_verdict(post, truck.mrn)
     faults = list(truck.faults())
     if answer == "yes":
         yield from (f"yes with {fault}" for fault in faults)
@@ -117,9 +123,9 @@ def play(year, *, activation=None, after_event=lambda: None):
         year.work_the_queues()
         check()
         for truck in year.trucks:
-            if verdict(year.post, truck.mrn) == "not_yet":
+            if own_verdict(year.post, truck.mrn) == "not_yet":
                 report("not yet after every task is done", truck)
-            if verdict(year.post, truck.mrn) == "not_shown" and not truck.has_flooded_papers():
+            if own_verdict(year.post, truck.mrn) == "not_shown" and not truck.has_flooded_papers():
                 report("not shown after every task is done", truck)
         year.release_the_rest()
         check()
@@ -127,7 +133,7 @@ def play(year, *, activation=None, after_event=lambda: None):
         check()
         for truck in year.trucks:
             is_in_order = not any(truck.faults()) and not truck.has_flooded_papers()
-            if is_in_order and verdict(year.post, truck.mrn) != "yes":
+            if is_in_order and own_verdict(year.post, truck.mrn) != "yes":
                 report("no yes after every import is decided and every task is done", truck)
     return broken
 

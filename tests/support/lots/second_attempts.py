@@ -14,6 +14,7 @@ from comity._api.connect.routine.decision import RoutineJudge
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, KZ, KZ_SYSTEM, MACHINES, REJECTIONS, WHY, T
 from tests.support.lots.checks import verdict
 from tests.support.lots.lot import number
+from tests.support.lots.mishaps import freeing, freeing_tasks
 
 STAGES = ("planned", "sealed", "started", "handed_over", "arrived", "discharged")
 HEALTH = {"reason_code": "health"}
@@ -25,7 +26,6 @@ class Trip:
     ucr: str
     stage: str = "planned"
     is_over: bool = False  # it was given up
-    follows_a_return: bool = False
     has_left_goods_behind: bool = False
 
 
@@ -63,7 +63,6 @@ class Story:
         self.loads = [Load(ucr) for _ in range(count)]
         self.refusals = []
         self.imports = 0
-        self.has_a_return = False
         self.on_the_way_home = []
         self.log = [f"seed {seed}"]
         self.broken = {}
@@ -95,7 +94,6 @@ class Story:
         until = until or self.random.choice(STAGES[STAGES.index(trip.stage) :])
         if until != trip.stage:
             self.record_returns(load)
-            trip.follows_a_return |= trip.stage in STAGES[:2] and self.has_a_return
             trip.stage = until
             self.post.on(trip.mrn, until)
         if until == "arrived":  # the connector discharges only a truck that was weighed out
@@ -132,7 +130,7 @@ class Story:
             self.close_returned_trip(trip.mrn)
         else:
             assert self.sends("end", KZ_SYSTEM, trip.mrn, {"result": "cancelled", **WHY})
-        trip.is_over = self.has_a_return = True
+        trip.is_over = True
 
     def replace_declaration(self, load):
         """An officer calls the declaration a mistake, so that the same goods go on under another."""
@@ -142,7 +140,6 @@ class Story:
         other = self.post.declare(30)
         if self.sends("amend", KZ, trip.mrn, {"declarations": [other], "reason_code": "data_error"}):
             load.ucr = trip.ucr = other
-            self.has_a_return = True
 
     def take_off(self, load):
         """The truck goes on with other goods, and the load is at home again."""
@@ -166,7 +163,6 @@ class Story:
             )
             self.loads.append(other)
             load.trips.remove(trip)
-            self.has_a_return = True
 
     # What China does.
 
@@ -212,6 +208,9 @@ class Story:
                     named = self.stored(refusal).movements
                     each.was_freed |= named is not None or not refusal.loads
             self.name(refusal, [each.trips_to_name()[-1] for each in refusal.loads])
+        for ucr in dict.fromkeys(each.ucr for each in self.loads):
+            if self.is_settled(ucr) and freeing_tasks(self.post, ucr):
+                assert self.sends("declaration.free_trucks", CN, ucr, freeing(self.post, ucr))
 
     def free(self, load):
         self.answer(load, freed=[load])
@@ -221,10 +220,9 @@ class Story:
     def report(self, promise, trip):
         self.broken.setdefault(promise, "\n".join((*self.log, f"{trip.mrn}: {promise}")))
 
-    def has_routine_step(self, trip):
-        authority = {"sealed": "kz-kgd", "arrived": "cn-gacc"}.get(trip.stage)
+    def has_routine_start(self, trip):
         rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_attested_tare=False)))
-        judge = RoutineJudge(rules, authority, {"kz-kgd": "KZ", "cn-gacc": "CN"}, self.post.state, self.post.now_ms)
+        judge = RoutineJudge(rules, "kz-kgd", {"kz-kgd": "KZ", "cn-gacc": "CN"}, self.post.state, self.post.now_ms)
         try:
             return judge.next_step(f"escort/{trip.mrn}", self.post.movement(trip.mrn)) is not None
         except NotRoutineError:
@@ -242,10 +240,6 @@ class Story:
                 return False
         return True
 
-    def has_every_list(self, ucr):
-        own = (each for each in self.refusals if each.ucr == ucr)
-        return all(each.is_cancelled and self.stored(each).movements is not None for each in own)
-
     def verdicts(self):
         loaded = (each.trip for each in self.loads if each.trip and each.trip.stage != "planned")
         return {trip: verdict(self.post, trip.mrn) for trip in loaded}
@@ -258,8 +252,8 @@ class Story:
                 self.report("yes with a refused load", trip)
             if refusals and before.get(trip) == "no" != answer:
                 self.report("a no improves without China", trip)
-            if any(each.is_cancelled for each in refusals) and self.has_routine_step(trip):
-                self.report("a routine step for a refused load", trip)
+            if any(each.is_cancelled for each in refusals) and trip.stage == "sealed" and self.has_routine_start(trip):
+                self.report("a routine start for a refused load", trip)
             if trip.stage == "discharged":
                 self.check_discharged(trip, answer, is_refused=bool(refusals))
 
@@ -268,11 +262,9 @@ class Story:
             return  # such a truck is not in order anyway
         if answer == "not_yet" and not self.is_china_asked(trip.ucr):
             self.report("not yet in nobody's queue", trip)
-        if self.is_settled(trip.ucr) and answer != ("no" if is_refused else "yes"):
+        is_answered = self.is_settled(trip.ucr) and not freeing_tasks(self.post, trip.ucr)
+        if is_answered and answer != ("no" if is_refused else "yes"):
             self.report("a wrong verdict although China has answered", trip)
-        is_beyond_doubt = self.has_every_list(trip.ucr) and not trip.follows_a_return
-        if is_beyond_doubt and not is_refused and answer != "yes":
-            self.report("another truck's refusal takes a yes away", trip)
 
     def play(self, after_action=lambda: None):
         """Return each promise that the story breaks, with the story up to that point."""

@@ -106,7 +106,7 @@ def a_refusal_outlasts_the_exports_list_of_loads(post):
         assert lot.partners_tasks() == []
         lot.declare(serial, "release")
     assert lot.partners_tasks() == ["assign_import"]
-    yield lot.trucks, "no" + " yes" * 6
+    yield lot.trucks, "no" + " not_yet" * 6
 
 
 @story

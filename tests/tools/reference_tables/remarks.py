@@ -49,6 +49,11 @@ ADVICE = {
         "That question is in its work queue.",
         "import_procedure": "An officer of the importing side cancels that import, and names the trucks whose goods "
         "stay refused, if any. For an unknown procedure, the officer can instead say what it means.",
+        "objection": (
+            "The importing side refuses the trucks that have those goods, and frees the others. That is in its work "
+            "queue."
+        ),
+        "set_aside": "Nothing needs to be done. The notice names the signer, and the audit lists the statement.",
         "lifted_refusal": "Nothing needs to be done. The notice names who lifted it.",
         "figures": IMPORTER,
         "import_total": IMPORTER,

@@ -3,6 +3,7 @@
 
 import { pair, t } from "../../core/i18n.js";
 import { html, Notice, RadioField, SelectField } from "../../ui/index.js";
+import { FreeOthers, freeingOthers } from "./freeing.js";
 import {
   chosenImport,
   chosenTrucks,
@@ -34,17 +35,12 @@ const RELEASE = "#release";
 const RELEASED_TRUCKS = "#released";
 
 const askedImports = (record) => allImports(record).filter(({ question }) => question);
-/** The cancellation whose goods another truck may have loaded. In a lot, only the task shows that. */
-const reloadedRefusal = ({ record, tasks }) =>
-  importByKey(record, tasks.find(({ code }) => code === "reloaded")?.about);
-const isInDoubt = (declared, view) =>
-  declared?.question?.kind === "still_refused" && declared !== reloadedRefusal(view);
+const isInDoubt = (declared) => declared?.question?.kind === "still_refused";
 const answered = (form, mrns, answer) => mrns.filter((mrn) => form.get(`${ANSWERS}.${mrn}`) === answer);
 
 /** What the record's task asks first. */
 export function questionText(view) {
-  if (reloadedRefusal(view)) return t("assignment.reloaded");
-  return t(isInDoubt(askedImports(view.record)[0], view) ? "assignment.still_refused" : "assignment.question");
+  return t(isInDoubt(askedImports(view.record)[0]) ? "assignment.still_refused" : "assignment.question");
 }
 
 function AskedImport({ form, record }) {
@@ -104,37 +100,39 @@ function refusedAmongChosen({ form, record }) {
   return (form.get(TRUCKS) ?? []).filter((mrn) => refusalsOf(record, mrn).length > 0);
 }
 
+const namedAsRefused = (context) => (isCancelled(chosenImport(context)) ? chosenTrucks(context.form) : []);
+
 function Question({ form, record, view }) {
   const declared = chosenImport({ form, record });
-  const isReloaded = declared && declared === reloadedRefusal(view);
   const about = isCancelled(declared) ? "assignment.cancelled" : "assignment.about";
-  if (isInDoubt(declared, view)) return html`<${Doubt} form=${form} record=${record} refusal=${declared} />`;
+  if (isInDoubt(declared)) return html`<${Doubt} form=${form} record=${record} refusal=${declared} />`;
   const options = [
     { value: "freed", label: t("assignment.has_all.yes") },
     { value: "refused", label: t("assignment.has_all.no") },
   ];
   return html`
-    <${Notice}>${t(isReloaded ? "assignment.reloaded.about" : about)}<//>
+    <${Notice}>${t(about)}<//>
     <${TruckChoice} form=${form} record=${record} declared=${declared} alternatives=${isCancelled(declared) ? [noTruckOption()] : []} />
     <${Answers} form=${form} record=${record} mrns=${refusedAmongChosen({ form, record })} question=${t("assignment.has_all")} options=${options} />
+    <${FreeOthers} form=${form} record=${record} view=${view} mrns=${namedAsRefused({ form, record })} />
   `;
 }
 
 /** @type {import("../records/profiles.js").FormDesign} */
 export const ASSIGNMENT = {
-  initial: ({ record, view, part }) => {
-    const asked = reloadedRefusal(view) ?? askedImports(record)[0] ?? onlyOne(allImports(record));
+  initial: ({ record, part }) => {
+    const asked = askedImports(record)[0] ?? onlyOne(allImports(record));
     return valuesFor(part ? importByKey(record, part) : asked);
   },
   fields: { number: AskedImport, movements: Question, note: {} },
   omit: ["cancellation", "frees"],
   statements: ({ note }, context) => {
-    const { form, record, view } = context;
+    const { form, record } = context;
     const declared = chosenImport(context);
-    if (isInDoubt(declared, view)) return withNote(withFreedTrucks(answerToDoubt(context, declared), context), note);
+    if (isInDoubt(declared)) return withNote(withFreedTrucks(answerToDoubt(context, declared), context), note);
     const freed = answered(form, refusedAmongChosen(context), "freed");
     const steps = [...naming(declared, chosenTrucks(form)), ...freeing(record, freed)];
-    return withNote(withFreedTrucks(steps, context), note);
+    return [...withNote(withFreedTrucks(steps, context), note), ...freeingOthers(context, namedAsRefused(context))];
   },
   review: inOfficersWords,
 };

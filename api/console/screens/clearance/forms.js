@@ -11,6 +11,7 @@ import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { ASSIGNMENT } from "./assignment.js";
 import { loadChanges } from "./changes.js";
+import { FREEING } from "./freeing.js";
 import { importOption, NationalNumber, onlyOne } from "./import-fields.js";
 import { importsFor } from "./import-steps.js";
 import { FIGURES_FORM, FiguresTable, withSealedValues } from "./procedure.js";
@@ -137,4 +138,5 @@ export const FORMS = {
   clear_import: aboutImport("clear_import", { note: {} }),
   cancel_import: CANCELLATION,
   assign_import: ASSIGNMENT,
+  free_trucks: FREEING,
 };

@@ -189,6 +189,7 @@ function headline(view) {
   if (event.includes("amendment")) return t("amendment.title");
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
   if (event === "assign_import") return questionText(view);
+  if (event === "free_trucks") return t("freeing.headline");
   if (event === "cancel_import") {
     const isUnknown = record.imports.some(({ procedure }) => procedure?.awaits_answer && procedure.kind === "unknown");
     return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");
@@ -219,7 +220,7 @@ const exportOutlook = ({ record, tasks }, result) => ({
 
 outlooks.set("declaration", (after, result) => {
   // The export stays released whatever becomes of an import, so its own state would mislead.
-  const aboutImports = (result.statements ?? []).filter(({ kind }) => kind.endsWith("_import"));
+  const aboutImports = (result.statements ?? []).filter(({ kind }) => /_import$|free_trucks$/.test(kind));
   const numbers = aboutImports.map(({ payload }) => /** @type {any} */ (payload).number);
   return numbers.length ? importOutlook(after.record, result, numbers) : exportOutlook(after, result);
 });

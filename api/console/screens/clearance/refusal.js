@@ -4,6 +4,7 @@ import { recall } from "../../core/data.js";
 import { t } from "../../core/i18n.js";
 import { Facts, FormError, html, Notice, RadioField } from "../../ui/index.js";
 import { ReasonField, reasonValues } from "../records/reason-field.js";
+import { FreeOthers, freeingOthers } from "./freeing.js";
 import {
   chosenImport,
   chosenTrucks,
@@ -113,6 +114,11 @@ function OtherTrucks(context) {
   return html`<${RadioField} form=${context.form} name=${OTHERS} label=${t("refusal.others")} hint=${t("refusal.others.hint", { trucks })} options=${options} />`;
 }
 
+const refusedWithTruck = (context) => [
+  truckOf(context),
+  ...(context.form.get(OTHERS) === "refused" ? otherTrucks(context) : []),
+];
+
 /** @type {ShortForm} */
 const REFUSAL = {
   event: "cancel_import",
@@ -135,14 +141,14 @@ const REFUSAL = {
     reason: (context) =>
       !isCancelled(chosenImport(context)) &&
       html`<${ReasonField} form=${context.form} kind="declaration.cancel_import" schema=${REASON_SCHEMA} />`,
+    freeing: (context) => html`<${FreeOthers} ...${context} mrns=${refusedWithTruck(context)} />`,
   },
   statements: ({ number }, context) => {
     const { reason_code, reason } = reasonValues(REASON_SCHEMA, context.form.values);
     const remark = reason?.trim() ? { reason: reason.trim() } : {};
-    const others = context.form.get(OTHERS) === "refused" ? otherTrucks(context) : [];
-    const mrns = [truckOf(context), ...others];
+    const mrns = refusedWithTruck(context);
     const steps = refusing(importOf(context, number), mrns, { reason_code, ...remark });
-    return withFreedTrucks(steps, context);
+    return [...withFreedTrucks(steps, context), ...freeingOthers(context, mrns)];
   },
   review: inOfficersWords,
   danger: true,
@@ -185,6 +191,8 @@ function RefusedTrucks({ form, record }) {
   return html`<${TruckChoice} form=${form} record=${record} declared=${declared} label=${t("refusal.which_trucks")} alternatives=${alternatives} />`;
 }
 
+const knownTrucks = (form) => (chosenTrucks(form).includes(NOT_KNOWN) ? null : chosenTrucks(form));
+
 /** @type {FormDesign} The same decision as a truck's refusal, for an officer who starts from the import. */
 export const CANCELLATION = {
   initial: ({ record, part }) => {
@@ -196,12 +204,13 @@ export const CANCELLATION = {
       html`<${ImportChoice} form=${form} record=${record} options=${inForce(record).map(importOption)} />`,
     trucks: RefusedTrucks,
     reason: {},
+    freeing: (context) => html`<${FreeOthers} ...${context} mrns=${knownTrucks(context.form) ?? []} />`,
   },
   omit: ["receipt", "refused"],
   statements: (reasonFields, context) => {
-    const trucks = chosenTrucks(context.form);
-    const mrns = trucks.includes(NOT_KNOWN) ? null : trucks;
-    return withFreedTrucks(refusing(chosenImport(context), mrns, reasonFields), context);
+    const mrns = knownTrucks(context.form);
+    const steps = withFreedTrucks(refusing(chosenImport(context), mrns, reasonFields), context);
+    return [...steps, ...freeingOthers(context, mrns ?? [])];
   },
   review: inOfficersWords,
 };

@@ -12,11 +12,13 @@ from comity._api.gateway.records.trip_filter import TripFilter, trip_page
 from comity._api.gateway.records.verdicts import TripVerdict
 from comity._api.gateway.routes.records.verdicts import verdicts_of
 from comity._contracts.declaration.freed_trucks import freed_trucks
-from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.import_decisions import assigned_import
+from comity._contracts.declaration.objections import Freeing, freeing_key
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import REFUSED, decode_movement, movement_key
+from comity._contracts.queries.trial import decides_on_imports
+from comity._ledger.cbor import encode
 from comity._ledger.statement import Statement
 
 TRUCKS_JUDGED = 50
@@ -31,13 +33,13 @@ class PredictedVerdict(Model):
 
 
 def is_decision_on_imports(statements: Sequence[Statement]) -> bool:
-    """Such statements change one export's record, and nothing else that a verdict rests on."""
-    are_imports = all(is_import_statement(each.kind) for each in statements)
+    """Such statements change one export's record and its freeing, and nothing else that a verdict rests on."""
+    are_imports = all(decides_on_imports(each.kind) for each in statements)
     return are_imports and len({each.sub for each in statements}) == 1
 
 
 async def predicted_verdicts(
-    gateway: Gateway, caller: Principal, before: Declaration, after: Declaration
+    gateway: Gateway, caller: Principal, before: Declaration, after: Declaration, freeing: Freeing
 ) -> dict[str, Any]:
     """Return the verdicts and the freed trucks of a trial. The caller must be allowed to see every truck."""
     named = [movement_key(mrn) for mrn in _trucks_concerned(before, after)[: TRUCKS_JUDGED + 1]]
@@ -46,7 +48,8 @@ async def predicted_verdicts(
     records = {key: fetched[key] for key in named} | {each.key: each.value for each in newest}
     trucks = [truck for truck in map(decode_movement, records.values()) if truck.state != REFUSED]
     judged = trucks[:TRUCKS_JUDGED]
-    verdicts = await verdicts_of(gateway, caller, judged, {declaration_key(after.ucr): after.encode()})
+    changed = {declaration_key(after.ucr): after.encode(), freeing_key(after.ucr): encode(tuple(freeing))}
+    verdicts = await verdicts_of(gateway, caller, judged, changed)
     return {
         "verdicts": [
             {"mrn": truck.plan.mrn, "vehicle": truck.vehicle, "verdict": verdict}

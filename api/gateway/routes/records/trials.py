@@ -198,7 +198,8 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
                 results[-1] |= assigned_imports(prediction.before, statement.payload)
         are_accepted = all(each.outcome is Outcome.ACCEPTED for each in predictions)
         if caller.sees_all and are_accepted and is_decision_on_imports(statements):
-            results[-1] |= await predicted_verdicts(gateway, caller, predictions[0].before, predictions[-1].record)
+            first, last = predictions[0], predictions[-1]
+            results[-1] |= await predicted_verdicts(gateway, caller, first.before, last.record, last.freeing)
     results += [{"result": "undisclosed"}] * (len(statements) - len(results))
     return json_response({"results": results}, 200, NO_STORE)
 

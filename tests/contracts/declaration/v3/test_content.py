@@ -226,8 +226,8 @@ def test_goods_without_a_net_mass_cross_up_to_the_gross_mass_and_no_further():
     assert (record.consignment.gone_g(), record.content.payload()["goods"]) == (60 * T, goods)
 
 
-def test_new_networks_start_with_version_6():
-    assert default_versions()["declaration"] == 6
+def test_new_networks_start_with_version_7():
+    assert default_versions()["declaration"] == 7
 
 
 def test_governance_upgrades_a_network_with_declarations_under_way():

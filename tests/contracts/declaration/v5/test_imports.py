@@ -90,7 +90,7 @@ def test_a_refusal_stays_with_the_truck_that_turns_back():
     lot.declare(1, "cancel")
     lot.assign(1, 1)
     lot.post.do("end", KZ, lot.trucks[1], {"result": "returned", **WHY})
-    assert lot.verdicts() == ["yes", "no"]
+    assert lot.verdicts() == ["not_yet", "no"]
 
 
 def test_an_invented_number_can_be_taken_off_a_recognition():

@@ -82,7 +82,7 @@ def test_empty_containers_keep_the_mass_of_their_first_weighing(p):
     assert (p.say("offer", GATE, m, p.weighed(m, 19)), p.open(m)) == ("held", ["mass"])
 
 
-@pytest.mark.parametrize("faulty", [43.65, 46.35])
+@pytest.mark.parametrize("faulty", [44.1, 45.9])
 def test_a_second_scale_that_agrees_lets_the_truck_cross_without_an_officer(p, second, faulty):
     u = p.declare()
     m = p.trip(u, "offered")

@@ -25,7 +25,7 @@ from tests.support.proofs.proving import AT_S
 def test_a_certificate_shows_what_became_of_the_goods(name, is_format_5, adverse, tonnes):
     raw = certificates()[name]
     found = verify_file(raw, "", Context(POLICY, AT_S))
-    assert (found.holds, parse_certificate(raw).is_format_5) == (True, is_format_5)
+    assert (found.holds, parse_certificate(raw).timeline_tag == "comity.crossing.v5") == (True, is_format_5)
     assert adverse <= {each.value for each in found.assessment.remarks if each.severity.is_adverse}
     assert (found.assessment.in_order == "no") == bool(adverse)
     assert [each.mass_g / T for each in found.assessment.crossings[0].goods] == tonnes

@@ -1,0 +1,69 @@
+"""What the importing side must see to free the trucks of an export, and its task to do so."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from comity._contracts.declaration import objections
+from comity._contracts.declaration.export_trucks import listed_trucks
+from comity._contracts.declaration.objections import Objection
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.escort.record import Movement, load_movement
+from comity._contracts.kernel.listing import Task
+from comity._contracts.kernel.machine import OFFICER, SYSTEM
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.verdict.objections import handover_ms, is_in_doubt
+
+_DESCRIPTIONS = {
+    objections.REFUSAL: "the goods of {mrn} are refused",
+    objections.TURNED_AWAY: "{mrn} was turned away",
+    objections.SENT_HOME: "goods of {mrn} were sent home",
+    objections.DOCUMENT: "a document was stopped, or had findings",
+    objections.EARLIER_RETURN: "an earlier movement was given up",
+}
+
+
+class ObjectionReview(NamedTuple):
+    """What a signer must see."""
+
+    total: int
+    open: list[Objection]  # a refusal has the number 0
+    waiting: list[str]
+
+
+def describe(objection: Objection) -> str:
+    text = _DESCRIPTIONS[objection.kind].format(mrn=objection.mrn)
+    return f"{text} ({objection.reason_code})" if objection.reason_code else text
+
+
+def crossed_trucks(export: Declaration, working: WorkingSet) -> list[Movement]:
+    """Return them in the order of their handovers. An export lists the trucks under way, and its latest exits."""
+    # All are read, so that a gateway fetches them together.
+    trucks = [load_movement(working, mrn) for mrn in listed_trucks(export)]
+    crossed = (truck for truck in trucks if truck and handover_ms(truck) is not None)
+    return sorted(crossed, key=lambda truck: handover_ms(truck) or 0)
+
+
+def review_objections(export: Declaration, working: WorkingSet) -> ObjectionReview:
+    total, listed = objections.load_objections(working, export.ucr)
+    freeing = objections.load_freeing(working, export.ucr)
+    refused = objections.refused_trucks(export)
+    has_cause = bool(refused or listed) or working.has(objections.objections_key(export.ucr))
+    # Most exports end here, so that their listing does not depend on every truck.
+    if not has_cause or freeing.has_closed(total):
+        return ObjectionReview(total, [], [])
+    standing = [each for each in listed if not freeing.has_closed(each.number)]
+    if not freeing.has_closed(freeing.last_refusal):
+        standing += [Objection(0, objections.REFUSAL, mrn) for mrn in sorted(refused)]
+    waiting = [truck.plan.mrn for truck in crossed_trucks(export, working) if is_in_doubt(truck, export, freeing)]
+    if waiting and not standing:
+        standing = [Objection(0, objections.EARLIER_RETURN)]
+    return ObjectionReview(total, standing, waiting)
+
+
+def freeing_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
+    review = review_objections(export, working)
+    if review.waiting and objections.can_free_trucks(working):
+        roles = (OFFICER, SYSTEM)
+        yield Task.of(["free_trucks"], export.partner, roles, "objection", detail=describe(review.open[-1]))

@@ -1,0 +1,76 @@
+"""Judges a truck by the objections to its export's goods. `api/verify/objections.js` does the same.
+
+### Objections
+
+No record can follow goods from truck to truck. So **after an objection to an export's goods, a truck that may have them
+is "not yet" in order, until the importing side [frees it](docs/reference/declarations.md#freeing-trucks).** That side
+has a task, and the certificate names the signer. No barrier shuts for this doubt.
+
+| the objection | the trucks in doubt |
+| --- | --- |
+| a refusal names a truck | all others, except those handed over before it, once the refused ones have ended abroad |
+| a started trip is turned away, is sent home or leaves goods behind | those handed over later |
+| a cited or presented document for the goods is stopped, or has findings, at a handover | that one, and later ones |
+
+The reasons `vehicle_fault`, `equipment_fault`, `outage`, `data_error` and `checked` are no objections, but those of
+trips given up before `escort` 12 are unknown, and count.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from comity._contracts.declaration.import_decisions import possibly_refuses
+from comity._contracts.declaration.objections import Freeing, refused_trucks
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.escort.account import last_handover
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.verdict.crossing import crossing_time_ms
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.table import classified
+
+
+def handover_ms(movement: Movement) -> int | None:
+    """Return when the truck's handover was recorded, if it has crossed."""
+    handover = last_handover(movement.plan, timeline_of(movement))
+    return None if handover is None or crossing_time_ms(movement) is None else handover.recorded_ms
+
+
+def have_ended_abroad(export: Declaration, mrns: Collection[str]) -> bool:
+    """An export lists only its latest exits, so it cannot show this of an earlier one."""
+    exits = export.consignment.gone if export.consignment else ()
+    return {mrn for mrn, _ in exits}.issuperset(mrns)
+
+
+def of_objections(movement: Movement, export: Declaration, freeing: Freeing) -> Iterator[Remark]:
+    """Yield why a truck may have goods to which customs have objected, or else who has freed it."""
+    crossed_ms = handover_ms(movement) if movement.timeline else None
+    if crossed_ms is None or movement.plan.mrn in refused_trucks(export):
+        return
+    numbers = dict(_doubts(movement, export, crossed_ms, freeing))
+    unanswered = [cause for cause, number in numbers.items() if not freeing.signer_for(number, crossed_ms)]
+    for cause in unanswered:
+        yield from classified("objection", cause, export.ucr)
+    if numbers and not unanswered:
+        yield from classified(
+            "objection", "freed", export.ucr, seen=freeing.signer_for(max(numbers.values()), crossed_ms)
+        )
+
+
+def _doubts(movement: Movement, export: Declaration, crossed_ms: int, freeing: Freeing) -> Iterator[tuple[str, int]]:
+    """Yield each cause, with the number of the objection that a freeing must cover. Any freeing covers the number 0."""
+    additions = timeline_of(movement).supplement.additions
+    for refusal in (each for each in export.all_imports if each.movements and possibly_refuses(each)):
+        if crossed_ms >= refusal.since_ms or not have_ended_abroad(export, refusal.movements or ()):
+            yield "refusal", freeing.last_refusal
+            break
+    for each in additions.objections:
+        if each.ucr == export.ucr:
+            yield "earlier", each.number
+    if additions.predecessors:
+        yield "return", 0
+
+
+def is_in_doubt(movement: Movement, export: Declaration, freeing: Freeing) -> bool:
+    return any(each.value != "freed" for each in of_objections(movement, export, freeing))

@@ -1,0 +1,292 @@
+"""After an objection to an export's goods, a truck that may have them waits until the importing side frees it."""
+
+from dataclasses import replace
+
+import pytest
+
+from comity._contracts.proofs.certificate import parse_certificate
+from comity.verify import audit, verify
+from tests.support.contracts.customs import colleague
+from tests.support.contracts.documents import PLANTS
+from tests.support.contracts.freight import crossing_certificate
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, KZ, WHY, MemoryPost
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.lots.checks import routine_obstacle, verdict
+from tests.support.lots.lot import number
+from tests.support.lots.mishaps import BREAKDOWN, HEALTH, MISHAPS, LotWithMishap, free, freeing, freeing_tasks
+
+FREE = "declaration.free_trucks"
+
+
+def broken_promises(seeds, escort=12):
+    lots = (LotWithMishap(MemoryPost(escort, phytosanitary="10"), seed) for seed in seeds)
+    return {promise for lot in lots for promise in lot.play()}
+
+
+@pytest.mark.parametrize("count", [len(MISHAPS), 30 * len(MISHAPS)], ids=["few", "many"])
+def test_objected_goods_get_a_yes_only_under_a_new_export(count):
+    assert broken_promises(range(count)) <= {"yes under a new export"}
+
+
+def test_the_model_finds_the_faults_of_escort_11():
+    assert broken_promises(range(len(MISHAPS)), escort=11) >= {"yes with objected goods", "an honest truck is stuck"}
+
+
+def turn_back(post, ucr, reason=HEALTH):
+    mrn = post.trip(ucr, "at_border")
+    post.do("end", KZ, mrn, {"result": "returned", **reason})
+    return mrn
+
+
+def refuse(post, ucr, mrn, serial=1):
+    post.do("declaration.declare_import", CN, ucr, {"number": number(serial)})
+    post.do("declaration.assign_import", CN, ucr, {"number": number(serial), "movements": [mrn]})
+    post.do("declaration.cancel_import", CN, ucr, {"number": number(serial), **HEALTH})
+
+
+def lot_with_return(post=None):
+    post = post or MemoryPost()
+    ucr = post.declare(300)
+    turn_back(post, ucr)
+    return post, ucr
+
+
+@pytest.mark.parametrize(
+    ("reason", "expected"),
+    [
+        (HEALTH, "not_yet"),
+        ({"reason_code": "trader_request"}, "not_yet"),
+        ({"reason": "the wheat smells"}, "not_yet"),
+        (BREAKDOWN, "yes"),
+        ({"reason_code": "outage"}, "yes"),
+    ],
+)
+def test_only_a_technical_reason_is_no_objection(reason, expected):
+    post = MemoryPost()
+    ucr = post.declare(90)
+    earlier = post.trip(ucr, "discharged")
+
+    turn_back(post, ucr, reason)
+
+    assert verdict(post, post.trip(ucr, "discharged")) == expected
+    assert verdict(post, earlier) == "yes"
+
+
+def test_a_ruling_objects_if_either_side_does():
+    post = MemoryPost()
+    ucr = post.declare(90)
+    mrn = post.trip(ucr, "offered")
+    terms = {"result": "returned", "happened_ms": post.now_ms}
+
+    post.do("rule", CN, mrn, terms | HEALTH)
+    post.do("rule", KZ, mrn, terms | BREAKDOWN)
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
+
+
+def test_the_task_says_what_the_objection_was():
+    post = MemoryPost()
+    ucr = post.declare(90)
+    returned = turn_back(post, ucr)
+    assert not freeing_tasks(post, ucr)
+
+    post.trip(ucr, "handed_over")
+
+    (task,) = freeing_tasks(post, ucr)
+    assert task.by == "cn-gacc"
+    assert task.detail == f"goods of {returned} were sent home (health)"
+
+
+def test_a_freeing_stops_at_the_handover_that_its_signer_saw():
+    post, ucr = lot_with_return()
+    first, seen = post.trip(ucr, "discharged"), post.trip(ucr, "discharged")
+    payload = freeing(post, ucr)
+    unseen = post.trip(ucr, "discharged")
+
+    post.do(FREE, CN, ucr, payload)
+
+    assert [verdict(post, mrn) for mrn in (first, seen, unseen)] == ["yes", "yes", "not_yet"]
+    assert post.say(FREE, CN, ucr, payload | {"handover": first}) == "nothing_changes"
+
+
+def test_a_freeing_that_has_missed_an_objection_is_rejected():
+    post, ucr = lot_with_return()
+    mrn = post.trip(ucr, "discharged")
+    payload = freeing(post, ucr, close=True)
+
+    turn_back(post, ucr)
+
+    assert post.say(FREE, CN, ucr, payload) == "objections_differ"
+    assert verdict(post, mrn) == "not_yet"
+
+
+@pytest.mark.parametrize("who", [KZ, AGRO, FAR])
+def test_only_the_importing_sides_customs_free_a_truck(who):
+    post, ucr = lot_with_return()
+    mrn = post.trip(ucr, "discharged")
+
+    assert post.say(FREE, who, ucr, freeing(post, ucr)) in ("side_not_allowed", "role_not_allowed")
+    assert verdict(post, mrn) == "not_yet"
+
+
+def test_the_named_truck_must_have_crossed_with_this_export():
+    post, ucr = lot_with_return()
+    for mrn in (post.trip(ucr, "offered"), post.trip(post.declare(), "discharged")):
+        assert post.say(FREE, CN, ucr, {"objections": 1, "handover": mrn}) == "declaration_not_carried"
+
+
+def test_closed_objections_need_no_further_signature_until_a_new_one():
+    post, ucr = lot_with_return()
+    free(post, ucr, close=True)
+    after_closing = post.trip(ucr, "discharged")
+
+    turn_back(post, ucr)
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
+    assert verdict(post, after_closing) == "yes"
+
+
+def test_a_further_refused_truck_counts_again():
+    post = MemoryPost()
+    ucr = post.declare(120)
+    first, second = post.trip(ucr, "handed_over"), post.trip(ucr, "handed_over")
+    refuse(post, ucr, first)
+    other = post.trip(ucr, "discharged")
+    free(post, ucr, close=True)
+    assert verdict(post, other) == "yes"
+
+    post.do("declaration.assign_import", CN, ucr, {"number": number(1), "movements": sorted((first, second))})
+
+    assert verdict(post, other) == "not_yet"
+    free(post, ucr)
+    assert [verdict(post, mrn) for mrn in (first, second, other)] == ["no", "no", "yes"]
+
+
+def test_a_stopped_document_counts_once_and_the_next_one_again():
+    post = MemoryPost(phytosanitary="10")
+    cited, ucr = post.certificate(300), post.wheat(300)
+    spares = [post.certificate(300, serial) for serial in "23"]
+    post.do("document.withdraw", PLANTS, cited, HEALTH)
+    post.do("document.present", AGRO, spares[0], {"ucr": ucr})
+    post.trip(ucr, "discharged")
+    free(post, ucr, close=True)
+    assert verdict(post, post.trip(ucr, "discharged")) == "yes"
+
+    post.do("document.present", AGRO, spares[1], {"ucr": ucr})
+    post.do("document.withdraw", PLANTS, spares[0], HEALTH)
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
+
+
+def test_an_awaited_result_is_no_objection():
+    post = MemoryPost(phytosanitary="10")
+    document, ucr = post.certificate(90), post.wheat(90)
+    post.do("document.note", CN, document, {"kind": "laboratory", "pending": True})
+    result = {"kind": "laboratory", "result": "satisfactory", "settles": post.last_statement.id}
+    mrn = post.trip(ucr, "discharged")
+
+    post.do("document.note", CN, document, result)
+
+    assert verdict(post, mrn) == "yes"
+
+
+def test_a_cleared_export_can_be_freed():
+    post = MemoryPost()
+    ucr = post.declare(30)
+    turn_back(post, ucr)
+    mrn = post.trip(ucr, "discharged")
+    post.do("declaration.clear", KZ, ucr)
+
+    free(post, ucr, CN_SYSTEM)
+
+    assert verdict(post, mrn) == "yes"
+
+
+def test_a_trip_that_was_given_up_before_the_activation_counts():
+    post = MemoryPost(11)
+    ucr = post.declare(120)
+    turn_back(post, ucr, BREAKDOWN)
+    crossed, under_way = post.trip(ucr, "discharged"), post.trip(ucr, "started")
+    post.under("declaration", 7)
+    assert post.say(FREE, CN, ucr, {"objections": 1, "close": True}) == "declaration_transition_not_allowed"
+
+    post.under("escort", 12)
+    post.on(under_way, "discharged")
+
+    assert [verdict(post, mrn) for mrn in (crossed, under_way)] == ["not_yet", "not_yet"]
+    free(post, ucr)
+    assert [verdict(post, mrn) for mrn in (crossed, under_way)] == ["yes", "yes"]
+
+
+def test_the_routine_start_waits_only_for_a_truck_that_follows_a_refused_trip():
+    post, ucr = lot_with_return()
+    assert routine_obstacle(post, post.trip(ucr, "sealed")) is None
+    refused = post.trip(ucr, "started")
+    refuse(post, ucr, refused)
+    post.do("end", KZ, refused, {"result": "returned", **WHY})
+    follower = post.trip(ucr, "sealed")
+    assert "may have loaded" in routine_obstacle(post, follower)
+
+    free(post, ucr, close=True)
+
+    assert routine_obstacle(post, follower) is None
+
+
+def remarks_of(raw):
+    return [
+        (each.value, each.seen)
+        for each in verify(raw, POLICY).verification.assessment.remarks
+        if each.topic == "objection"
+    ]
+
+
+def test_the_certificate_and_the_audit_say_who_freed_a_truck(tmp_path):
+    post, ucr = lot_with_return(ChainedPost())
+    mrn, officer = post.trip(ucr, "discharged"), colleague(post, CN)
+
+    free(post, ucr, officer)
+
+    assert remarks_of(crossing_certificate(post, mrn)) == [("freed", officer)]
+    post.book.export_for_audit(tmp_path)
+    (notice,) = audit(tmp_path, POLICY).report.attention.newest["withdrawals"]
+    assert (notice.what, notice.subject, notice.about, notice.signers) == ("trucks_freed", ucr, mrn, (officer,))
+
+
+def test_a_holder_gains_nothing_by_leaving_records_out():
+    post, ucr = lot_with_return(ChainedPost())
+    mrn = post.trip(ucr, "discharged")
+    free(post, ucr)
+    whole = parse_certificate(crossing_certificate(post, mrn))
+
+    for prefix in ("freeing/", "declaration/"):
+        stripped = replace(whole, states=tuple(each for each in whole.states if not each[0].startswith(prefix)))
+        assert verify(stripped.encode(), POLICY).in_order != "yes"
+    assert verify(whole.encode(), POLICY).in_order == "yes"
+
+
+def test_only_a_doubt_that_the_last_release_would_miss_gets_the_new_tag():
+    post = ChainedPost()
+    ucr = post.declare(90)
+    refused = post.trip(ucr, "discharged")
+    refuse(post, ucr, refused)
+    mrn = post.trip(ucr, "discharged")
+    in_doubt = parse_certificate(crossing_certificate(post, mrn))
+
+    free(post, ucr)
+
+    assert in_doubt.timeline_tag == "comity.crossing.v6"
+    assert verify(replace(in_doubt, timeline_tag="comity.crossing.v3").encode(), POLICY).in_order == "not_yet"
+    for each in (refused, mrn):
+        assert parse_certificate(crossing_certificate(post, each)).timeline_tag == "comity.crossing.v3"
+
+
+def test_a_long_lot_does_not_make_a_certificate_carry_its_freeings():
+    post, ucr = lot_with_return(ChainedPost())
+    for _ in range(3):
+        mrn = post.trip(ucr, "discharged")
+        free(post, ucr)
+
+    certificate = parse_certificate(crossing_certificate(post, mrn))
+
+    assert FREE not in [each.kind for _, each in certificate.statements]
