@@ -139,6 +139,7 @@ _SEVERITIES_AND_DELAYS = {
     "decisions_unnamed": (ADVICE, 0),
     "terminals_unrestricted": (ADVICE, 0),
     "yards_without_place": (ADVICE, 0),
+    "yards_as_customs": (ADVICE, 0),
     "unbound_tokens": (ADVICE, 0),
     "tls_off": (ADVICE, 0),
     "metrics_off": (ADVICE, 0),

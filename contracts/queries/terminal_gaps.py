@@ -4,11 +4,15 @@
 
 Without steps, two yards could record a crossing that no customs lane has seen. Without a place, a yard could read and
 load its neighbour's trucks. So validators refuse a terminal without steps, and a yard without a place of its own. A
-border post is no such place, because every plan names it. They also refuse a change of roles, steps or post that would
-leave a terminal so.
+border post is no such place, because every plan names it.
 
-A terminal that an earlier release enrolled like that keeps working. `comity upgrade plan` and the registrar's screen
-list each one with its remedy. For a yard, keep this order, so that no truck is left at its barrier:
+With `offer`, `accept` or `control`, a yard's readings would prevail. So at a place that is no border post, only a
+terminal whose id begins with its authority's name gets those steps. Name an inland customs post's scale
+`kz-kgd/ayagoz/scale-1`, for example.
+
+Validators also refuse a change of roles, steps or post that breaks these rules. A terminal that an earlier release
+enrolled like that keeps working. `comity upgrade plan` and the registrar's screen list each one with its remedy. For a
+yard without a place, keep this order, so that no truck is left at its barrier:
 
 1. Name its place in new plans, for example with [`routine.plan.yards`](docs/reference/routine-steps.md).
 2. Run `comity participant assign-post`. That is refused while an open plan may be the yard's but lacks the place: one
@@ -47,18 +51,21 @@ class Gap(StrEnum):
 
     STEPS = "steps"
     PLACE = "place"
+    CUSTOMS_ID = "customs_id"
 
 
 # The console translates each clause.
 EXPLANATIONS = {
     Gap.STEPS: "a terminal needs its steps; a customs lane has offer, accept or control, and any other is a yard",
     Gap.PLACE: "a yard needs a place of its own, which is no border post; equipment of customs needs the step control",
+    Gap.CUSTOMS_ID: "a yard gets no offer, accept or control; "
+    "away from a border post, equipment of customs needs an id that begins with the authority's name",
 }
 _NEW_TERMINAL_BY_ROLE = "a change of roles gives no steps; enrol the terminal under a new id"
 
 
-def terminal_gap(terminal: Mapping[Any, Any], corridor: Corridor) -> Gap | None:
-    """Return what is lacking in a participant's view, or in the payload of its enrolment."""
+def terminal_gap(terminal_id: str, authority: str, terminal: Mapping[Any, Any], corridor: Corridor) -> Gap | None:
+    """Return what is lacking in `terminal`, which is a participant's view or the payload of its enrolment."""
     roles: Collection[str] = terminal["roles"]
     if TERMINAL not in roles or OFFICER in roles:
         return None
@@ -66,11 +73,13 @@ def terminal_gap(terminal: Mapping[Any, Any], corridor: Corridor) -> Gap | None:
         return Gap.STEPS
     post = terminal.get("post")
     has_own_place = bool(post) and corridor.post(str(post)) is None
-    return Gap.PLACE if CUSTOMS_STEPS.isdisjoint(terminal["steps"]) and not has_own_place else None
+    if CUSTOMS_STEPS.isdisjoint(terminal["steps"]):
+        return None if has_own_place else Gap.PLACE
+    return Gap.CUSTOMS_ID if has_own_place and not terminal_id.startswith(f"{authority}/") else None
 
 
 def gap_of(participant: Participant, corridor: Corridor) -> Gap | None:
-    return terminal_gap(_fields_of(participant), corridor)
+    return terminal_gap(participant.id, participant.authority, _fields_of(participant), corridor)
 
 
 def _fields_of(participant: Participant) -> dict[str, Any]:
@@ -83,7 +92,7 @@ def has_steps(working: WorkingSet) -> bool:
 
 
 def new_terminal_gap(working: WorkingSet, state: StateView, statement: Statement) -> tuple[Outcome, str] | None:
-    """Return the refusal of a statement that would leave a terminal without its steps or its place, or None.
+    """Return the refusal of a statement that would leave a terminal with a gap, or None.
 
     `state` has the parameters. Whatever else is wrong with a statement is left to its execution, which says why.
     """
@@ -95,13 +104,13 @@ def new_terminal_gap(working: WorkingSet, state: StateView, statement: Statement
         return None
     corridor = corridor_in_state(state.get)
     if record is None:
-        gap = terminal_gap(payload, corridor) if kind == _ENROL else None
+        gap = terminal_gap(statement.sub, signer.authority, payload, corridor) if kind == _ENROL else None
         return None if gap is None else (Outcome.PAYLOAD_FIELD_MISSING, EXPLANATIONS[gap])
     # A terminal that is incomplete already is repaired one statement at a time.
     if kind == _ENROL or record.authority != signer.authority or gap_of(record, corridor):
         return None
     changed = _FIELD_CHANGED[kind]
-    gap = terminal_gap(_fields_of(record) | {changed: payload.get(changed)}, corridor)
+    gap = terminal_gap(record.id, record.authority, _fields_of(record) | {changed: payload.get(changed)}, corridor)
     if gap is None:
         return None
     return Outcome.PAYLOAD_FIELD_MISSING, EXPLANATIONS[gap] if TERMINAL in record.roles else _NEW_TERMINAL_BY_ROLE

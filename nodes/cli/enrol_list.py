@@ -42,15 +42,15 @@ def enrol_list(
 
     listed = _read(path, encoding, roles or ("truck",))
     with open_client(gateway, registrar, key) as client:
-        corridor, country = corridor_in_force(client), client.participant(registrar)["record"]["country"]
-        settle_expiries(listed, corridor.utc_offset_min(country) or 0, time.time_ns() // 1_000_000)
+        corridor, own = corridor_in_force(client), client.participant(registrar)["record"]
+        settle_expiries(listed, corridor.utc_offset_min(own["country"]) or 0, time.time_ns() // 1_000_000)
         _stop_if_faulty(path, listed)
         # Rejections count against the registrar, so a second run must not simply send every row again.
         results = {each.row: _compare(client, each) for each in listed}
         unknown = [each for each in listed if results[each.row]["state"] == "new"]
         for each in unknown:
             each.payload = defaults | each.payload
-            mark_new_terminal(each, corridor)
+            mark_new_terminal(each, own["authority"], corridor)
         _stop_if_faulty(path, listed)
         for each in unknown:
             is_unasked = each.is_privileged and not set(each.payload["roles"]) <= set(roles)

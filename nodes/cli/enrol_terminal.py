@@ -24,11 +24,12 @@ _YARD_OR_LANE = """is it a yard or a customs lane?
   a lane of exit:  --step reach_border --step offer
   a lane of entry: --step accept
 A yard's place is your country, a name and a position in millionths of a degree. It cannot be a border post.
-Give any other equipment of customs --step control, besides its own steps."""
+Give any other equipment of customs --step control, besides its own steps. Only customs get offer, accept or control,
+so at a place that is no border post they need an id that begins with your authority's name."""
 
 
 def confirm(client: Client, participant: str, payload: Mapping[Any, Any]) -> bool:
-    """Exit if a terminal lacks its steps or its place. Show any warning, and ask if somebody is there to answer."""
+    """Exit if a terminal is incomplete. Show any warning, and ask if somebody is there to answer."""
     from comity._contracts.queries.terminal_gaps import EXPLANATIONS
 
     if "terminal" not in payload["roles"]:

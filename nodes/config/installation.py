@@ -30,7 +30,8 @@ Each program is a table such as `[lanes.exit]`, with its `machine` and optionall
 | `connectors.NAME` | 9464 for metrics | |
 
 A lane that signs neither `offer` nor `accept` is [a yard](docs/reference/terminals.md#what-a-terminal-needs), whose
-`post` must be a place of its own. If it belongs to customs, say `customs_lane = true` instead.
+`post` must be a place of its own. If it belongs to customs, say `customs_lane = true` instead. With an inland
+`post`, also give it a `participant` that begins with your authority's name.
 
 A gateway that listens beyond loopback serves HTTPS with its `certificate.pem`, unless it has `public_tls` or
 `plaintext = true`. One that has served plain HTTP must have either, because its clients would otherwise be cut off.

@@ -41,7 +41,7 @@ _RULES = {
         "First check that your programs name it: a release or a control without it will be rejected.",
     ),
 }
-_TERMINAL_CONDITIONS = ("terminals_unrestricted", "yards_without_place")
+_TERMINAL_CONDITIONS = ("terminals_unrestricted", "yards_without_place", "yards_as_customs")
 # By what a terminal lacks: the advice, and the command without its subject.
 _TERMINAL_REMEDIES: Mapping[str, tuple[str, tuple[str, ...]]] = {
     "steps": (
@@ -52,6 +52,12 @@ _TERMINAL_REMEDIES: Mapping[str, tuple[str, tuple[str, ...]]] = {
         "is a yard that can sign for other yards' trucks. First name its own place in new plans, as with "
         "routine.plan.yards, and then assign it. If it belongs to customs, add the step control instead.",
         ("assign-post", "--post", "PLACE"),
+    ),
+    "customs_id": (
+        "counts as a customs lane, although its place is no border post. If it is a yard, give it its steps without "
+        "offer, accept and control. If it belongs to customs, enrol it under an id that begins with your authority's "
+        "name instead, and then revoke this one.",
+        ("assign-steps", "--step", "STEP"),
     ),
 }
 

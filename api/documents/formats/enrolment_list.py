@@ -212,11 +212,11 @@ def settle_expiries(listed: Sequence[ListedParticipant], utc_offset_min: int, no
                 each.problems.setdefault("valid_until", Message("enrol_list.too_late", years=years))
 
 
-def mark_new_terminal(listed: ListedParticipant, corridor: Corridor) -> None:
+def mark_new_terminal(listed: ListedParticipant, authority: str, corridor: Corridor) -> None:
     """Mark a row that is not enrolled yet, if it is a terminal that validators would refuse."""
-    gap = terminal_gap(listed.payload, corridor)
+    gap = terminal_gap(listed.id, authority, listed.payload, corridor)
     if gap is not None:
-        listed.problems.setdefault("steps" if gap is Gap.STEPS else "post", Message(f"enrol_list.no_{gap}"))
+        listed.problems.setdefault("post" if gap is Gap.PLACE else "steps", Message(f"enrol_list.no_{gap}"))
 
 
 def key_problem(keys: Sequence[Mapping[str, Any]], kid: bytes, now_ms: int) -> Message | None:

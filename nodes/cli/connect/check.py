@@ -194,7 +194,8 @@ def _unnamed_yards(client: Client, routine: Routine, authority: str) -> Iterator
     named = {place_of(place).code for places in routine.rules["plan"].yards.values() for place in places}
     for terminal in client._participants(TERMINAL):
         steps, post = terminal.get("steps", ()), terminal["post"]
-        is_placed_yard = bool(steps) and CUSTOMS_STEPS.isdisjoint(steps) and terminal_gap(terminal, corridor) is None
+        gap = terminal_gap(terminal["id"], terminal["authority"], terminal, corridor)
+        is_placed_yard = bool(steps) and CUSTOMS_STEPS.isdisjoint(steps) and gap is None
         if not is_placed_yard or not post or all(key["state"] == REVOKED for key in terminal["keys"]):
             continue
         side = "departure" if terminal["authority"] == authority else "destination"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, NamedTuple
 
 from comity._api.client.errors import NotFound
@@ -30,6 +31,9 @@ _QUESTIONS = {
     Gap.STEPS: "a terminal needs its `steps`, or as a lane its `signs`",
     Gap.PLACE: "is it a yard or a customs lane? Give a yard a place of its own as `post`, which plans must name. "
     "Give a lane of customs `customs_lane = true`, or under `participants` the step `control`",
+    Gap.CUSTOMS_ID: "it would count as a customs lane, but its `post` is no border post. A yard has no `offer`, "
+    "`accept`, `control` or `customs_lane`. Give an inland lane of customs a `participant` that begins with your "
+    "authority's name",
 }
 
 
@@ -56,9 +60,9 @@ class Enrolment:
         fields = {"key": self.key, "roles": list(self.roles), "post": self.post, "steps": with_steps and self.steps}
         return Draft("registry.enrol", self.id, {name: value for name, value in fields.items() if value})
 
-    def open_question(self, corridor: Corridor) -> str | None:
+    def open_question(self, authority: str, corridor: Corridor) -> str | None:
         """Return what the file has yet to say about a terminal, or None."""
-        gap = terminal_gap({"roles": self.roles, "steps": self.steps, "post": self.post}, corridor)
+        gap = terminal_gap(self.id, authority, {"roles": self.roles, "steps": self.steps, "post": self.post}, corridor)
         return None if gap is None else f"{self.id}: {_QUESTIONS[gap]}"
 
     def check(self) -> None:
@@ -128,16 +132,15 @@ class LedgerView:
         if ACTIVE not in states.values():
             yield f"{wanted.id} has only revoked or suspended keys, and is not enrolled again"
             return
-        if question := wanted.open_question(self.corridor):
+        if question := wanted.open_question(record["authority"], self.corridor):
             yield question
         if wanted.key and (state := states.get(wanted.key, "not enrolled")) != ACTIVE:
             yield f"{wanted.id} has another key on the ledger, and the one here is {state}"
         elif wanted.key:
             yield from _replaced_but_active(wanted, record["keys"])
         # Validators let no complete terminal become incomplete.
-        is_refused = terminal_gap(record | {"steps": wanted.steps}, self.corridor) and not terminal_gap(
-            record, self.corridor
-        )
+        gap_of = partial(terminal_gap, wanted.id, record["authority"], corridor=self.corridor)
+        is_refused = gap_of(record | {"steps": wanted.steps}) and not gap_of(record)
         if set(record["roles"]) != set(wanted.roles):
             yield f"{wanted.id} has the roles {', '.join(record['roles'])}: see comity participant change-roles"
         elif self.has_steps and wanted.steps and set(record.get("steps", ())) != set(wanted.steps) and not is_refused:

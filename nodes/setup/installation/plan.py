@@ -410,7 +410,8 @@ class Planner:
             return
         corridor = corridor_of(_read_genesis(self._site).parameters) if ledger is None else ledger.corridor
         for each in self._enrolments.values():
-            if (question := each.open_question(corridor)) and (ledger is None or ledger.record(each.id) is None):
+            question = each.open_question(self._site.authority, corridor)
+            if question and (ledger is None or ledger.record(each.id) is None):
                 raise ConfigError(f"{self._site.path}: {question}")
 
     def _plan_contexts(self) -> None:

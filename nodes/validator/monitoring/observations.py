@@ -226,6 +226,9 @@ def _lax_settings(sources: StatusSources) -> Iterator[Observation]:
         if gaps[Gap.PLACE]:
             cause = f"{gaps[Gap.PLACE]} of its yards may read and load the trucks of other yards"
             yield Observation("yards_without_place", authority, cause)
+        if gaps[Gap.CUSTOMS_ID]:
+            cause = f"{gaps[Gap.CUSTOMS_ID]} of its terminals may be yards, but their readings prevail"
+            yield Observation("yards_as_customs", authority, cause)
     if sources.config.http_address is None:
         yield Observation("metrics_off", sources.config.name, "it serves no metrics, so no alert covers it")
 

@@ -52,6 +52,15 @@ def test_each_terminal_is_listed_with_what_it_lacks_until_none_is_left(gateway):
     assert UNLOADING_YARD in gaps(gateway, CN_REGISTRAR)[0]
 
 
+def test_a_yard_with_a_step_of_customs_is_listed_until_it_loses_that_step(gateway):
+    change(gateway, "assign_post", LOADING_YARD, post=ELEVATOR)
+    change(gateway, "assign_steps", LOADING_YARD, steps=["load", "control"])
+    assert gaps(gateway)[0][LOADING_YARD] == "customs_id"
+
+    change(gateway, "assign_steps", LOADING_YARD, steps=["load"])
+    assert LOADING_YARD not in gaps(gateway)[0]
+
+
 def test_a_yard_waits_for_the_plans_that_are_older_than_the_first_with_its_place(gateway):
     post = gateway.border
     old = trip(post)

@@ -260,10 +260,11 @@ def test_each_incomplete_terminal_is_a_step_until_none_is_left():
         gaps = {"terminals": [{"id": name, "lacks": what} for name, what in terminals], "require_steps": require_steps}
         return network_plan(contracts=default_versions(), more={"terminals": gaps})
 
-    incomplete = plan(("kz/gate", "steps"), ("kz/yard", "place"))
+    incomplete = plan(("kz/gate", "steps"), ("kz/yard", "place"), ("kz/mill", "customs_id"))
 
     assert "assign-steps kz/gate --step STEP" in incomplete.next_step().command
     assert "assign-post kz/yard --post PLACE" in incomplete.terminal_steps[1].command
+    assert "assign-steps kz/mill --step STEP" in incomplete.terminal_steps[2].command
     assert "require-steps a/registrar" in plan(require_steps="a/registrar").next_step().command
     assert plan().next_step().action == "none"
 

@@ -14,7 +14,7 @@ const STEPS_OF_KIND = {
   yard: ["weigh_in", "load", "seal", "arrive", "weigh_out"],
   lane: ["weigh_in", "load", "seal", "reach_border", "offer", "accept", "arrive", "weigh_out"],
 };
-const REMEDIES = { steps: "registry.assign_steps", place: "registry.assign_post" };
+const REMEDIES = { steps: "registry.assign_steps", place: "registry.assign_post", customs_id: "registry.assign_steps" };
 
 /** Each kind has fields of its own, so that a step which was chosen for a lane never stays with a yard. */
 export function TerminalFields({ form }) {

@@ -129,7 +129,7 @@ async def post_enrolment_list(
         elif each.id.partition("/")[0] not in (country.lower(), caller.authority):
             each.problems["id"] = Message("enrol_list.id_prefix", country=country.lower(), authority=caller.authority)
         else:
-            mark_new_terminal(each, corridor)
+            mark_new_terminal(each, caller.authority, corridor)
     return json_response({"rows": [_row(each, records) for each in listed]}, 200, NO_STORE)
 
 

@@ -22,7 +22,10 @@ router = APIRouter(tags=["enrolments"])
 
 class IncompleteTerminal(Model):
     id: str
-    lacks: Gap = Field(description="`steps` needs `registry.assign_steps`, and `place` needs `registry.assign_post`.")
+    lacks: Gap = Field(
+        description="`steps` needs `registry.assign_steps`, and `place` needs `registry.assign_post`. With "
+        "`customs_id`, a yard must lose the steps of customs, and an inland customs post needs a new id."
+    )
 
 
 class TerminalGaps(Model):
@@ -35,7 +38,7 @@ class TerminalGaps(Model):
 @router.get(
     "/v1/terminal-gaps",
     operation_id="listTerminalGaps",
-    summary="The terminals of the caller's authority that lack their steps or their place",
+    summary="The terminals of the caller's authority that lack their steps, their place or an id of customs",
     description="For customs and auditors. Terminals whose keys have all expired or been revoked are left out.",
     response_model=TerminalGaps,
     responses={

@@ -24,6 +24,13 @@ def test_a_yard_with_a_place_of_its_own_is_installed():
     assert "a yard or a customs lane" not in apply(AT_THE_POST, YARD)
 
 
+def test_an_inland_lane_of_customs_needs_an_id_of_the_authority():
+    inland = f"{YARD}customs_lane = true\n"
+    assert "its `post` is no border post" in apply(AT_THE_POST, inland, status=2)
+
+    apply(YARD, f'{YARD}participant = "ru-fts/inland/scale"\n')
+
+
 def test_another_participant_that_is_a_terminal_needs_its_steps():
     FILE.write_text(
         f'{FILE.read_text()}\n[participants."ru/scanner"]\nroles = ["terminal"]\npublic_key = "firm.key.pub"\n'

@@ -1,4 +1,4 @@
-"""Validators refuse whatever would leave a terminal without steps, or a yard without a place of its own."""
+"""Validators refuse a terminal without steps, and a yard without a place of its own or with the steps of customs."""
 
 import pytest
 
@@ -22,10 +22,10 @@ def enrolment(fields):
     return {"key": c.key_of(NAME).cose_key, **fields}
 
 
-def refusal_of(post, event, payload, signer=KZ_REGISTRAR):
+def refusal_of(post, event, payload, name=NAME):
     """Return what the intake says of a statement. Execution must accept it, because old ledgers have such entries."""
     before = Chain.open(post.store.view())
-    post.must(f"registry.{event}", signer, NAME, payload)
+    post.must(f"registry.{event}", KZ_REGISTRAR, name, payload)
     assert precheck_payload(post.chain, post.last_statement) is None  # a repetition still gets its receipt
     return precheck_payload(before, post.last_statement)
 
@@ -39,6 +39,9 @@ def refusal_of(post, event, payload, signer=KZ_REGISTRAR):
         (UNPLACED_YARD, "a place of its own"),
         (UNPLACED_YARD | {"post": BORDER_POST}, "no border post"),
         (UNPLACED_YARD | {"post": "KZ/BAKHTY@46000000,82000000"}, "no border post"),
+        (YARD | {"steps": ["load", "offer"]}, "a yard gets no offer"),
+        (YARD | {"steps": ["accept"]}, "a yard gets no offer"),
+        (YARD | {"steps": ["load", "control"]}, "a yard gets no offer"),
     ],
 )
 def test_an_incomplete_terminal_is_refused(fields, advice):
@@ -53,6 +56,13 @@ def test_a_complete_enrolment_is_proposed(fields):
     assert refusal_of(IndexedPost(), "enrol", enrolment(fields)) is None
 
 
+@pytest.mark.parametrize(("name", "is_refused"), [("kz-kgd/ayagoz/scale-1", False), ("kz/kz-kgd/scale-1", True)])
+def test_an_inland_customs_post_is_known_by_its_id(name, is_refused):
+    refusal = refusal_of(IndexedPost(), "enrol", enrolment(LANE | {"post": PLACE}), name)
+
+    assert (refusal is not None) == is_refused
+
+
 @pytest.mark.parametrize(
     ("fields", "event", "change", "is_refused"),
     [
@@ -63,6 +73,9 @@ def test_a_complete_enrolment_is_proposed(fields):
         (YARD, "assign_post", {"post": BORDER_POST}, True),
         (YARD, "assign_post", {"post": "KZ/MILL@1,2"}, False),
         (LANE, "assign_post", {}, False),
+        (LANE, "assign_post", {"post": PLACE}, True),
+        (YARD, "assign_steps", {"steps": ["load", "control"]}, True),
+        (LANE | {"post": PLACE}, "assign_steps", {"steps": ["load"]}, False),
         (STEPLESS, "assign_steps", {"steps": ["load"]}, False),
         (UNPLACED_YARD, "assign_post", {"post": PLACE}, False),
         (STEPLESS, "change_roles", {"roles": ["carrier"]}, False),
