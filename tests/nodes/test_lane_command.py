@@ -110,10 +110,21 @@ def test_a_stop_that_would_stop_nothing_is_an_error(tmp_path: Path) -> None:
     run_command("bridge", "stop", "G12345", file, "--reason", "a tip", status=2)
     run_command("bridge", "stop", "all", file, "--reason", " ", status=2)
     for truck in ("kz/778 abc 18", f"ucr:{c.UCR}"):
-        run_command("bridge", "stop", truck, file, "--reason", "a tip", status=0)
+        run_command("bridge", "stop", truck, file, "--without-pass", "--reason", "a tip", status=0)
     run_command("bridge", "lift", "KZ/779ABC18", file, status=1)
     shown = run_command("bridge", "passes", file, status=1).stdout
     assert all(each in shown for each in ("NOT ready", "stops KZ/778ABC18: a tip", f"stops ucr:{c.UCR}"))
+
+
+def test_a_stop_that_matches_no_pass_fails_but_stands(tmp_path: Path) -> None:
+    file = written(tmp_path)
+    (tmp_path / "lane").mkdir()
+
+    result = run_command("bridge", "stop", "KZ/778ABC18", file, "--reason", "a tip", status=1)
+
+    assert result.stdout == ""
+    assert "--without-pass" in result.stderr
+    assert "stops KZ/778ABC18: a tip" in run_command("bridge", "passes", file, status=1).stdout
 
 
 @pytest.mark.parametrize("line", ['exit_lanes = ["cn/lane"]', 'offers_to = "lane:80"', 'offers_listen = "127.0.0.1:2"'])

@@ -6,6 +6,7 @@ import json
 import time
 from collections.abc import Iterator
 from contextlib import suppress
+from difflib import get_close_matches
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -70,29 +71,45 @@ def _as_argument(identifier: str) -> str:
 @_truck
 @_files
 @click.option("--reason", required=True, help="Why, and who decided it. The lane shows it when the truck comes.")
-def stop_truck(truck: str, files: tuple[Path, ...], reason: str) -> None:
+@click.option("--without-pass", is_flag=True, help="The name is right, although no pass at these lanes has it.")
+def stop_truck(truck: str, files: tuple[Path, ...], reason: str, without_pass: bool) -> None:
     """Keep the barriers of the lanes in FILES shut for TRUCK, with or without a network, until `comity bridge lift`.
 
     TRUCK is a plate with its country, an MRN, a container number, ucr:UCR for every truck of a declaration, or `all`.
-    Exit status: 0 success, 2 usage error, 3 a lane's data folder cannot be written.
+    Exit status: 0 success, 1 the stop is placed but matches no pass, 2 usage error, 3 a lane's data folder cannot be
+    written.
     """
     from comity._api.bridge.lane.core.holds import EVERY_TRUCK
-    from comity._api.bridge.lane.shell.pass_store import PassStore
     from comity._api.bridge.lane.shell.stops import Stops
 
     if not reason.strip():
         raise click.UsageError("--reason: expected why the truck is stopped and who decided it, got no text")
     identifier, lanes = _identifier(truck), [*map(local_lane, files)]
+    # The stop is placed even if its name is in doubt: a needless one does less harm than a missing one.
     for config in lanes:
         with using_data(config):
             Stops(config.data).add(identifier, reason)
-        click.echo(f"lane {config.rules.name}: stops {_as_argument(identifier)}")
-    with suppress(OSError):  # the stop stands even if the passes cannot be read
-        stores = [PassStore(each.data, int(time.time()), lambda _: None) for each in lanes if each.rules.border_step]
-        known = {name for store in stores for each in store.trucks.values() for name in each.names}
-        if stores and identifier not in (EVERY_TRUCK, *known):
-            advice = "check the spelling with `comity bridge passes`"
-            click.echo(f"warning: no pass at these lanes has {_as_argument(identifier)}; {advice}", err=True)
+    name, known = _as_argument(identifier), _names_in_passes(lanes)
+    if identifier not in (EVERY_TRUCK, *known) and not without_pass:
+        near = "".join(f" Did you mean {_as_argument(each)}?" for each in get_close_matches(identifier, known, n=1))
+        stop(
+            f"no pass at these lanes has {name}, so its stop may stop nobody.{near} If you mistyped it, stop the right "
+            "truck, and lift this stop. If the name is right, confirm that with --without-pass.",
+            EXIT_FAILED,
+        )
+    for config in lanes:
+        click.echo(f"lane {config.rules.name}: stops {name}")
+
+
+def _names_in_passes(lanes: list[LaneConfig]) -> set[str]:
+    from comity._api.bridge.lane.shell.pass_store import PassStore
+
+    names: set[str] = set()
+    for config in (each for each in lanes if each.rules.border_step):
+        with suppress(OSError):  # passes that cannot be read confirm no name
+            store = PassStore(config.data, int(time.time()), lambda _: None)
+            names.update(name for each in store.trucks.values() for name in each.names)
+    return names
 
 
 @click.command()
