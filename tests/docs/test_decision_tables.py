@@ -321,8 +321,9 @@ def test_a_request_is_planned_declined_or_withdrawn(gateway, post):
     assert states == ["planned", "declined", "withdrawn"]
 
 
-@pytest.mark.parametrize("crew", ["", "--manned", "--no-manned", f"--truck {T1}"])
-def test_a_request_that_does_not_say_who_drives_is_sent_with_a_warning(gateway, post, crew):
-    result = gateway.run(STEPPE, f"movement request R-1 {NEW_TRUCK} --empty {crew}")
-    assert "R-1: requested" in result.stdout
-    assert ("warning: without --manned" in result.stderr) == (not crew)
+@pytest.mark.parametrize("crew", ["--manned", "--no-manned", f"--truck {T1}"])
+def test_a_request_must_say_who_drives(gateway, post, crew):
+    request = f"movement request R-1 {NEW_TRUCK} --empty"
+
+    assert "--manned or --no-manned" in gateway.run(STEPPE, request).stderr
+    assert "R-1: requested" in gateway.run(STEPPE, f"{request} {crew}").stdout

@@ -83,8 +83,8 @@ def plan_of(
         "receiver": receiver,
         "request": request.subject,
     }
-    if "truck" not in plan:  # as for an amendment, a vehicle without a computer has a driver
-        plan.setdefault("manned", True)
+    if not plan.keys() & {"truck", "manned"}:  # to assume a driver would allow for fuel, and so widen the tolerance
+        raise NotPlannedError("crew")
     if terms.get("empty"):  # its journey ends at the border
         plan["partner"] = partner
         del plan["limit_to_destination_s"]

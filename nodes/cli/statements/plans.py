@@ -17,10 +17,11 @@ from comity._nodes.cli.statements.defaults import new_reference
 from comity._nodes.cli.subjects import subject_of
 
 _PLAN, _REQUEST = "escort.plan", "trip.request"
-_DRIVER_ASSUMED = (
-    "warning: without --manned, --no-manned or --truck, automatic planning assumes a driver, "
-    "and allows for the fuel that such a truck burns"
-)
+
+
+def _require_crew(payload: dict[str, Any]) -> None:
+    if not payload.keys() & {"truck", "manned"}:
+        raise click.UsageError("missing: --truck, or for a vehicle without a computer --manned or --no-manned")
 
 
 def _decide_new(session: Session, kind: str, subject: str, payload: dict[str, Any]) -> None:
@@ -41,8 +42,7 @@ def _plan(session: Session, typed: str | None, given: dict[str, Any]) -> None:
     payload = event_payload(session, _PLAN, mrn, given)
     if typed is None and (warning := open_trip_warning(session.client, payload["vehicle"])):
         click.echo(f"warning: {warning}; `comity movement end MRN` cancels a plan that is not needed", err=True)
-    if not payload.keys() & {"truck", "manned"}:
-        raise click.UsageError("missing: --truck, or for a vehicle without a computer --manned or --no-manned")
+    _require_crew(payload)
     if "guarantee" in payload and not session.as_json:
         amount = money_text(payload["guarantee"])
         click.echo(f"the guarantee is {amount}: its amount is given in the currency's smallest unit", err=True)
@@ -55,8 +55,7 @@ def _request(session: Session, typed: str | None, given: dict[str, Any]) -> None
     else:
         reference = subject_of(session.client, "trip", typed, "decision")
     payload = event_payload(session, _REQUEST, reference, given)
-    if not payload.keys() & {"truck", "manned"}:
-        click.echo(_DRIVER_ASSUMED, err=True)
+    _require_crew(payload)
     (_decide_new if typed is None else decide)(session, _REQUEST, reference, payload)
 
 

@@ -59,7 +59,12 @@ class ClerkPost(MemoryPost):
     def request(self, hs=SEEDS, ucr=None, **terms):
         """Return the MRN of the latest plan."""
         self.govern("corridor", pilot_corridor().text())
-        usual = {"departure": "kz-kgd", "vehicle": PLATE, "declarations": [ucr or self.declare(90, hs=hs)]}
+        usual = {
+            "departure": "kz-kgd",
+            "vehicle": PLATE,
+            "manned": True,
+            "declarations": [ucr or self.declare(90, hs=hs)],
+        }
         self.reference = f"TRIP-{self.height}"
         self.do("trip.request", STEPPE, self.reference, usual | terms)
         self.connect()

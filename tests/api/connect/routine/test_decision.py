@@ -71,7 +71,8 @@ def requested(p, carrier=STEPPE, recognised=True, **terms):
     [
         ({}, {"carriers": (STEPPE,), "posts": ("CNBKT",), "goods": ("84",)}, "escort.plan"),
         ({"empty": True, "declarations": []}, {}, "escort.plan"),
-        ({"manned": None}, {}, "escort.plan"),
+        ({"manned": None}, {}, "does not say whether the truck has a driver"),
+        ({"manned": False}, {}, "escort.plan"),
         ({}, {"carriers": (SILK,)}, "`carriers`"),
         ({}, {"posts": ("KZDOS",)}, "`posts`"),
         ({}, {"goods": ("10",)}, "`goods`"),

@@ -121,7 +121,8 @@ def test_the_gateway_is_told_why_a_request_waits_until_it_is_planned(p):
         unplanned = p._session.ledger.client._report_routine.call_args.kwargs["unplanned"]
         return {key: reason["cause"] for key, reason in unplanned.items()}
 
-    p.do("trip.request", STEPPE, "T-1", {"departure": "kz-kgd", "vehicle": PLATE, "declarations": [p.declare()]})
+    terms = {"departure": "kz-kgd", "vehicle": PLATE, "manned": True, "declarations": [p.declare()]}
+    p.do("trip.request", STEPPE, "T-1", terms)
     assert reported() == {"trip/T-1": "no_routes"}
     p.govern("corridor", pilot_corridor().text())
     assert reported() == {}
