@@ -27,8 +27,8 @@ the same invoice number, unless the invoice has no gross mass. To join any other
 `--goods`. The sheets of one workbook are joined likewise, and `--sheet` and `--goods-sheet` choose them.
 
 If the headings are in an unknown language, give `INVOICE --goods PACKING-LIST` the first time. Then say where the
-packing list has its values, with keys such as `file2.columns.gross_mass`, which work only for joined files. Include
-`file2.cells.invoice_number`, or the packing list of another invoice would give at most a warning.
+packing list has its values, with keys such as `file2.columns.gross_mass` and `file2.cells.invoice_number`, which work
+only for joined files.
 """
 
 from __future__ import annotations
@@ -215,10 +215,8 @@ class _Join:
         ours, theirs = invoice_numbers(self._first), invoice_numbers(self._listed)
         unread = self._list_report._references
         if ours and unread and not theirs and not any(key in number_key(text) for key in ours for text in unread):
-            self._report.warn(
-                Message("sheet.invoice_not_compared", first=list(ours.values()), got=f"{unread[0]!r:.60}")
-            )
-        if ours and theirs and ours.keys().isdisjoint(theirs):
+            message = Message("sheet.ask_unread_invoice", first=list(ours.values()), got=f"{unread[0]!r:.60}")
+        elif ours and theirs and ours.keys().isdisjoint(theirs):
             message = Message("sheet.ask_invoice", first=list(ours.values()), got=list(theirs.values()))
             self._listed.documents = []
             self._list_report.discard(["documents"], "the first file has another invoice")

@@ -287,9 +287,9 @@ def test_a_name_with_an_unclear_end_has_a_warning(name, warns):
 
 
 @pytest.mark.parametrize("number", ["TT-31", "TT-30"])
-def test_a_list_with_another_unread_number_has_a_warning(number):
+def test_a_list_with_another_unread_number_is_not_joined_without_a_question(number):
     data = workbook(f"{LABELS}Goods;Qty;Amount\nLamp;40;800", f"Fatura no: {number}\nGoods;Qty;G.W.\nLamp;40;120")
-    assert ("does not name the invoice" in str(imported(data, POINTERS | UNITS).warnings)) == (number == "TT-30")
+    assert ("does not name the invoice" in str(imported(data, POINTERS | UNITS).questions)) == (number == "TT-30")
 
 
 def test_a_tariff_code_without_effect_has_a_warning(tmp_path):
