@@ -52,6 +52,15 @@ def _refused_trucks(record: Declaration) -> tuple[set[str], set[str]]:
     return cancelled, approved
 
 
+def fitting_imports(record: Declaration, payload: Mapping[Any, Any]) -> list[ImportDeclaration]:
+    """Return the import that the contract gives an assignment to, and then those that would get it in its absence."""
+    fitting = []
+    while {"number", "movements"} <= payload.keys() and (target := assigned_import(record, payload)):
+        fitting.append(target)
+        record = record.with_additions(imports=tuple(each for each in record.all_imports if each is not target))
+    return fitting
+
+
 def freed_by_assignment(record: Declaration, payload: Mapping[Any, Any]) -> list[str]:
     """Return the MRNs that a refusal names now, and that none would name after this assignment."""
     target = assigned_import(record, payload)

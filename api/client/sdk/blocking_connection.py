@@ -43,9 +43,9 @@ from comity._api.client.sdk.delivery import Attempts, Delivery, Settings
 from comity._api.client.sdk.fields import (
     ASSIGN_IMPORT,
     IN_THE_OPEN,
-    LATEST,
+    leaves_import_open,
+    refuse_ambiguous_import,
     refuse_unsealed,
-    warn_if_import_is_ambiguous,
     warn_if_trucks_are_freed,
 )
 from comity._api.client.sdk.results import (
@@ -253,6 +253,12 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         return self._delivery.enqueue(self._sign(kind, subject, payload, idempotency_key))
 
     def _sign(self, kind: str, subject: str, payload: Payload | None, idempotency_key: str | None = None) -> Statement:
+        statement = self._signed(kind, subject, payload, idempotency_key)
+        if leaves_import_open(kind, payload or {}):
+            refuse_ambiguous_import(statement, None)
+        return statement
+
+    def _signed(self, kind: str, subject: str, payload: Payload | None, idempotency_key: str | None) -> Statement:
         arguments = {IDEMPOTENCY_KEY: idempotency_key, **(payload or {})}
         statement = Runtime.shielded(lambda: self._identity.sign(kind, subject, arguments))  # a token has a lock
         if arguments.get(IN_THE_OPEN) is not True:
@@ -268,29 +274,34 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
             payload = self._with_client(partial(plans.completed_plan, self.participant, payload or {}), deadline_s)
         elif payload and has_short_posts(kind, payload):
             payload = self._with_client(partial(plans.completed_posts, kind, payload), deadline_s)
-        statement = self._sign(kind, subject, payload, idempotency_key)
-        trial = self._trial_for_warnings(statement, deadline_s) if kind == ASSIGN_IMPORT else {}
+        statement = self._signed(kind, subject, payload, idempotency_key)
+        if leaves_import_open(kind, payload or {}):
+            trial = self._trial(statement, deadline_s)
+            refuse_ambiguous_import(statement, trial)
+        else:
+            trial = self._trial_for_warnings(statement, deadline_s) if kind == ASSIGN_IMPORT else {}
         result = self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
         # The property `record` would raise an error if the signer may not read it.
         phase = result._record.json.get("phase") if isinstance(result._record, records.Movement) else None
         if warning := closed_reading_warning(kind, statement.payload, phase):
             warn(f"{statement.sub}: {warning}")
-        if not (payload or {}).get(LATEST):
-            warn_if_import_is_ambiguous(statement, trial)
         if kind == ASSIGN_IMPORT and "frees" not in statement.payload:
             warn_if_trucks_are_freed(statement, trial)
         return result
 
+    def _trial(self, statement: Statement, deadline_s: float) -> dict[str, Any]:
+        """Ask the gateway what a statement would do."""
+        trial: dict[str, Any] = self._with_client(
+            lambda client: client._trial(statement.kind, statement.sub, statement.payload), deadline_s
+        )
+        return trial
+
     def _trial_for_warnings(self, statement: Statement, deadline_s: float) -> dict[str, Any]:
-        """Ask the gateway what a statement would do. That only serves warnings, so it gets half the time."""
-        halfway_s = deadline_s - self._delivery.settings.timeout_s / 2
+        """A trial that only serves warnings gets half the time, and may fail."""
         try:
-            trial: dict[str, Any] = self._with_client(
-                lambda client: client._trial(statement.kind, statement.sub, statement.payload), halfway_s
-            )
+            return self._trial(statement, deadline_s - self._delivery.settings.timeout_s / 2)
         except ClientError:
             return {}
-        return trial
 
     def _statement(self, kind: str, arguments: Payload) -> Result[records.Movement]:
         """Do what the inherited `plan` describes."""

@@ -38,14 +38,17 @@ def refuse_unsealed(statement: Statement) -> None:
         raise Misuse(f"{statement.sub}: {', '.join(names)} would be on the ledger unsealed, for ever: {advice}")
 
 
-def warn_if_import_is_ambiguous(statement: Statement, trial: Mapping[str, Any]) -> None:
-    """Warn of a recorded `assign_import` that fits several imports, according to its trial."""
-    if others := trial.get("also_fitting"):
-        number, state = trial["assigned_import"]["number"], trial["assigned_import"]["state"]
-        warn(
-            f"{statement.sub}: {number} fits {1 + len(others)} imports, and the list was recorded for the "
-            f"latest ({state}): pass cancellation to change an earlier refusal, or else {LATEST}=True"
-        )
+def leaves_import_open(kind: str, arguments: Mapping[str, Any]) -> bool:
+    """Return whether a call is an `assign_import` that does not say which of several imports it would mean."""
+    return kind == ASSIGN_IMPORT and arguments.get("cancellation") is None and arguments.get(LATEST) is not True
+
+
+def refuse_ambiguous_import(statement: Statement, trial: Mapping[str, Any] | None) -> None:
+    """Raise Misuse if an `assign_import` fits several imports, or if there is no trial to rule that out."""
+    if trial is None or trial.get("also_fitting"):
+        fits = "may fit several imports, which cannot be checked offline" if trial is None else "fits several imports"
+        advice = f"pass cancellation to change a refusal, or {LATEST}=True for the latest import"
+        raise Misuse(f"{statement.sub}: {statement.payload['number']!s} {fits}: {advice}")
 
 
 def warn_if_trucks_are_freed(statement: Statement, trial: Mapping[str, Any]) -> None:

@@ -2246,7 +2246,7 @@ class DeclarationStatements(Statements[R]):
         - `movements`: all the trucks with its goods; empty if it is cancelled and no goods stay refused
         - `cancellation`: the statement that cancelled it, if its number was used again
         - `frees`: the refused trucks that `movements` leaves out on purpose; a system frees no truck without it
-        - `latest`: true: you mean the latest of several imports with this number; this argument is not signed
+        - `latest`: true: you mean the latest import with this number, if there are several; this is not signed
         """
         return self._statement("declaration.assign_import", locals())
 

@@ -36,7 +36,7 @@ import {
   readStatement,
   type Statement,
 } from "./identity.js";
-import { type Assignment, type Trial, trialBody, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
+import { type Assignment, leavesImportOpen, refuseAmbiguousImport, type Trial, trialBody, warnIfTrucksAreFreed } from "./imports.js";
 import { type LodgedContent, Lodging, type LodgingOptions } from "./lodging.js";
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
@@ -268,9 +268,10 @@ export class Connection {
     return {
       ...methods((kind, given, options) => this.submit(kind, subject, given, options)),
       subject,
-      sign: methods(async (kind, given) =>
-        this.identity.sign(kind, subject, withCanonicalIdentifiers(kind, await payloadOf(given))),
-      ),
+      sign: methods(async (kind, given) => {
+        if (leavesImportOpen(kind, given)) refuseAmbiguousImport(subject, given);
+        return this.identity.sign(kind, subject, withCanonicalIdentifiers(kind, await payloadOf(given)));
+      }),
       get: async (options = {}) => (await this.read(this.call(options), contract, subject)).record,
       events: (range = {}) =>
         this.events({ ...checked("a record's events", range), subject, kinds: [`${contract}.*`] }),
@@ -305,20 +306,21 @@ export class Connection {
       return result;
     }
     if (kind !== "declaration.assign_import") return this.send<T>(statement, { signal, photo });
-    const trial = await this.trial(trialBody(kind, subject, payload), options);
-    const result = await this.send<T>(statement, { signal });
     const assignment = { ...given, ...payload } as Assignment;
-    warnIfImportIsAmbiguous(subject, assignment, trial);
+    const isOpen = leavesImportOpen(kind, assignment);
+    const trying = this.trial(trialBody(kind, subject, payload), options);
+    // A trial that only serves a warning must not keep the statement from being sent.
+    const trial = await (isOpen ? trying : trying.catch((): Trial => ({})));
+    if (isOpen) refuseAmbiguousImport(subject, assignment, trial);
+    const result = await this.send<T>(statement, { signal });
     if (!("frees" in payload)) warnIfTrucksAreFreed(subject, assignment, trial);
     return result;
   }
 
-  /** The trial only serves a warning, so a failure must not keep the statement from being sent. */
   private async trial(body: Uint8Array, options: Abortable): Promise<Trial> {
     return this.call(options)
       .json<{ results: [Trial] }>("v1/trials", { method: "POST", type: "application/json", body })
-      .then(({ results: [trial] }) => trial)
-      .catch(() => ({}));
+      .then(({ results: [trial] }) => trial);
   }
 
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */

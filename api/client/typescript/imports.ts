@@ -6,12 +6,17 @@ import type { Import } from "./records.js";
 export type Assignment = { number: string; movements: string[]; cancellation?: Uint8Array; latest?: boolean };
 export type Trial = { outcome?: string; freed_trucks?: string[]; assigned_import?: Import; also_fitting?: Import[] };
 
-/** Warn of a recorded assignment that fits several of an export's imports. */
-export function warnIfImportIsAmbiguous(ucr: string, { number, latest }: Assignment, trial: Trial): void {
-  if (latest || !trial.also_fitting?.length) return;
-  const outcome = `the list was recorded for the latest (${trial.assigned_import?.state})`;
-  const advice = "pass cancellation to change an earlier refusal, or else latest: true";
-  console.warn(`comity: ${ucr}: ${number} fits ${1 + trial.also_fitting.length} imports, and ${outcome}: ${advice}`);
+/** Whether a call is an assignment that does not say which of several imports it would mean. */
+export function leavesImportOpen(kind: string, { cancellation, latest }: Partial<Assignment>): boolean {
+  return kind === "declaration.assign_import" && !cancellation && latest !== true;
+}
+
+/** Throw if an assignment fits several of an export's imports, or if there is no trial to rule that out. */
+export function refuseAmbiguousImport(ucr: string, { number }: Partial<Assignment>, trial?: Trial): void {
+  if (trial && !trial.also_fitting?.length) return;
+  const fits = trial ? "fits several imports" : "may fit several imports, which cannot be checked offline";
+  const advice = "pass cancellation to change a refusal, or latest: true for the latest import";
+  throw new TypeError(`${ucr}: ${number} ${fits}: ${advice}`);
 }
 
 /** Warn of a recorded assignment that has ended refusals, or that could not be checked for it. */

@@ -1820,7 +1820,7 @@ export interface DeclarationAssignImportPayload {
   note?: string;
   /** the refused trucks that `movements` leaves out on purpose; a system frees no truck without it */
   frees?: Array<string>;
-  /** true: you mean the latest of several imports with this number; this argument is not signed */
+  /** true: you mean the latest import with this number, if there are several; this is not signed */
   latest?: boolean;
 }
 

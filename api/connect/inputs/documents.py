@@ -231,7 +231,7 @@ def _json_decision(source: Input, data: bytes) -> Decision:
     decision = Decision(**{name: _text(name, value) for name, value in document.items()}, values=_without_nulls(values))
     if bool(decision.kind) == bool(decision.code):
         raise BadMessageError("expected either kind, such as declaration.release, or code")
-    if decision.code and (unknown := sorted(decision.values.keys() - FIELD_NAMES)):
+    if decision.code and (unknown := sorted(decision.values.keys() - FIELD_NAMES - {"latest"})):
         # A code takes only the fields of its statements, so a misspelt one would give way to a default.
         raise BadMessageError(f"payload: no statement has the field {unknown[0]!r:.60}")
     return decision

@@ -28,6 +28,7 @@ from comity._api.documents.inbound.inputs import DeclarationFile, Group, Receipt
 from comity._api.documents.inbound.procedure import APPROVAL_KINDS, undecided
 from comity._api.protocol.payload_fields import fields_of
 from comity._contracts.catalogue import contract_of
+from comity._contracts.declaration.freed_trucks import fitting_imports
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.execute import main_state
 from comity._contracts.kernel.identifiers import NATIONAL_NUMBERS, IdentifierError, parse_declaration_number
@@ -36,6 +37,7 @@ from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.schema import Field
 from comity._contracts.payloads import SCHEMAS
 
+_ASSIGN_IMPORT = "declaration.assign_import"
 _CANCEL_IMPORT = "declaration.cancel_import"
 _IMPORT_DECISIONS = kinds_with("exports", "each")
 _ABOUT_ONE_EXPORT = kinds_with("exports", "one")
@@ -201,6 +203,8 @@ class Planner:
                     if step.kind == RELEASE_IMPORT:
                         report_skipped_release(linked.ucr, unbound.payload["number"], REFUSED_NUMBER)
                     continue
+                if step.kind == _ASSIGN_IMPORT:
+                    unbound = _unambiguous(unbound, record, values)
                 if step.kind == _CANCEL_IMPORT:
                     unbound = self._imports.marked_cancellation(unbound)
                 if "number" in values:
@@ -267,6 +271,18 @@ class Planner:
         if not linked.number:
             raise NotYetError("no receipt has given the import declaration its number", UNLINKED)
         return self._imports.intents(source, linked, Group(linked.number, file), identity, amend=source.amends)
+
+
+def _unambiguous(intent: Intent, record: Any, values: Mapping[str, Any]) -> Intent:
+    """Return an `assign_import` without `latest`, which is not signed. Raises BadMessageError and NotYetError."""
+    payload = {name: value for name, value in intent.payload.items() if name != "latest"}
+    if "cancellation" not in payload and (intent.payload.get("latest") or values.get("latest")) is not True:
+        if record is None:
+            raise NotYetError(f"the ledger has no record {intent.key}", intent.key)
+        number = _canonical(parse_declaration_number, payload.get("number"))
+        if len(fitting_imports(record, payload | {"number": number})) > 1:
+            raise BadMessageError(f"{number} fits several imports: give cancellation, or latest as true")
+    return replace(intent, payload=payload)
 
 
 def _canonical(parse: Any, value: Any) -> Any:

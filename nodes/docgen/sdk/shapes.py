@@ -143,6 +143,6 @@ def _arguments_of(schema: Schema) -> dict[str, Any]:
         meaning = "true: publish readable parties and prices for ever; this argument is not signed"
         described["properties"] = described["properties"] | {"in_the_open": {"type": "boolean", "description": meaning}}
     if "cancellation" in described["properties"]:
-        meaning = "true: you mean the latest of several imports with this number; this argument is not signed"
+        meaning = "true: you mean the latest import with this number, if there are several; this is not signed"
         described["properties"] = described["properties"] | {"latest": {"type": "boolean", "description": meaning}}
     return described

@@ -9,14 +9,21 @@ const { options, record, calls, freeing } = JSON.parse(process.env.GIVEN, withBy
 const officer = await connect("http://gateway.invalid", { ...options, fetch: () => assert.fail("a request was sent") });
 officer.send = async (statement) => ({ statement, record });
 
-for (const [given, trial, isWarned] of calls)
+for (const [given, trial, isRefused] of calls)
   test(JSON.stringify(given), async ({ mock }) => {
-    const warn = mock.method(console, "warn", () => {});
+    const send = mock.method(officer, "send");
     mock.method(officer, "trial", async () => trial);
-    const { statement } = await officer.declaration(record.ucr).assignImport(given);
-    assert.equal(warn.mock.callCount(), Number(isWarned));
-    assert.ok(!Buffer.from(statement.raw).includes("latest"));
+    const sending = officer.declaration(record.ucr).assignImport(given);
+    if (isRefused) await assert.rejects(sending, /fits several imports/);
+    else assert.ok(!Buffer.from((await sending).statement.raw).includes("latest"));
+    assert.equal(send.mock.callCount(), Number(!isRefused));
   });
+
+test("a list is signed offline only if it names its import", async () => {
+  const [{ sign }, [[given]]] = [officer.declaration(record.ucr), calls];
+  await assert.rejects(sign.assignImport(given), /cannot be checked offline/);
+  await sign.assignImport({ ...given, latest: true });
+});
 
 for (const [given, trial, expected] of freeing)
   test(JSON.stringify([given, trial]), async ({ mock }) => {

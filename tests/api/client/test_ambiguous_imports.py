@@ -1,4 +1,4 @@
-"""Both SDKs warn of an `assign_import` that fits several imports or frees a truck, and sign it all the same."""
+"""Both SDKs refuse an `assign_import` that fits several imports, and warn of one that frees a truck."""
 
 import json
 import os
@@ -6,12 +6,14 @@ import shutil
 import warnings
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
 from comity._api.client.sdk.results import Result
 from comity._api.gateway.routes.records.predicted_verdicts import assigned_imports
 from comity._contracts.declaration.views import declaration_view
+from comity._ledger.errors import Misuse
 from comity.client import connect
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
@@ -21,7 +23,7 @@ from tests.support.ledger.periods import Periods
 from tests.support.lots.lot import Lot, number
 from tests.support.releases import installed_typescript
 
-# The arguments of a call, and whether it is warned of.
+# The arguments of a call, and whether it is refused.
 CALLS = [
     ({"number": number(1), "movements": [c.MRN]}, True),
     ({"number": number(1), "movements": [c.MRN], "latest": True}, False),
@@ -54,32 +56,58 @@ FREEING = [
 
 
 @pytest.mark.parametrize(("arguments", "trial", "expected"), FREEING)
-def test_python_names_the_trucks_that_a_list_frees(arguments, trial, expected):
-    with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
-        officer._with_client = lambda work, _: work(SimpleNamespace(_trial=lambda *_: trial))
-        officer._send = lambda statement, *_, **__: Result(statement, 1, b"", None, (), None, None)
-        with warnings.catch_warnings(record=True, action="always") as caught:
-            officer.declaration(c.UCR).assign_import(number=number(1), movements=[], **arguments)
+def test_python_names_the_trucks_that_a_list_frees(officer, arguments, trial, expected):
+    answer_trials(officer, trial)
+    with warnings.catch_warnings(record=True, action="always") as caught:
+        officer.declaration(c.UCR).assign_import(number=number(1), movements=[], **arguments)
     for warning, part in zip(caught, expected, strict=True):
         assert part in str(warning.message)
 
 
-@pytest.mark.parametrize(("arguments", "is_warned"), CALLS)
-def test_python_warns(export, arguments, is_warned):
+@pytest.fixture
+def officer():
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
-        officer._with_client = lambda work, _: work(SimpleNamespace(_trial=lambda *_: trial_of(export, arguments)))
-        officer._send = lambda statement, *_, **__: Result(statement, 1, b"", None, (), None, None)
-        with warnings.catch_warnings(record=True, action="always") as caught:
-            result = officer.declaration(export.ucr).assign_import(**arguments)
-    assert [each.filename for each in caught if "fits 2 imports" in str(each.message)] == [__file__] * is_warned
+        officer._send = Mock(side_effect=lambda statement, *_, **__: Result(statement, 1, b"", None, (), None, None))
+        yield officer
+
+
+def answer_trials(officer, trial):
+    officer._with_client = lambda work, _: work(SimpleNamespace(_trial=lambda *_: trial))
+
+
+@pytest.mark.parametrize("arguments", [arguments for arguments, is_refused in CALLS if is_refused])
+def test_python_sends_no_list_that_fits_several_imports(export, officer, arguments):
+    answer_trials(officer, trial_of(export, arguments))
+
+    with pytest.raises(Misuse, match="fits several imports"):
+        officer.declaration(export.ucr).assign_import(**arguments)
+
+    officer._send.assert_not_called()
+
+
+@pytest.mark.parametrize("arguments", [arguments for arguments, is_refused in CALLS if not is_refused])
+def test_python_sends_a_list_whose_import_is_clear(export, officer, arguments):
+    answer_trials(officer, trial_of(export, arguments))
+
+    result = officer.declaration(export.ucr).assign_import(**arguments)
+
     assert result.statement.payload == {name: value for name, value in arguments.items() if name != "latest"}
 
 
-def test_typescript_warns(export, tmp_path):
+def test_python_signs_offline_only_a_list_that_names_its_import(officer):
+    sign = officer.declaration(c.UCR).sign
+
+    with pytest.raises(Misuse, match="cannot be checked offline"):
+        sign.assign_import(number=number(1), movements=[c.MRN])
+
+    assert sign.assign_import(number=number(1), movements=[c.MRN], latest=True).payload["movements"] == [c.MRN]
+
+
+def test_typescript_refuses_and_warns(export, tmp_path):
     installed_typescript.project(tmp_path, tools=False)
     run_command("keys", "new", tmp_path / "key")
     options = {"participant": CN, "key": (tmp_path / "key").read_text(), "trust": Periods().trust_file().decode()}
-    calls = [(arguments, trial_of(export, arguments), is_warned) for arguments, is_warned in CALLS]
+    calls = [(arguments, trial_of(export, arguments), is_refused) for arguments, is_refused in CALLS]
     given = json.dumps(
         {"options": options, "record": declaration_view(export), "calls": calls, "freeing": FREEING}, default=list
     )

@@ -11,8 +11,7 @@ from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.trip_filter import TripFilter, trip_page
 from comity._api.gateway.records.verdicts import TripVerdict
 from comity._api.gateway.routes.records.verdicts import verdicts_of
-from comity._contracts.declaration.freed_trucks import freed_trucks
-from comity._contracts.declaration.import_decisions import assigned_import
+from comity._contracts.declaration.freed_trucks import fitting_imports, freed_trucks
 from comity._contracts.declaration.objections import Freeing, freeing_key
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
@@ -64,10 +63,7 @@ def assigned_imports(record: Declaration, payload: Mapping[Any, Any]) -> dict[st
     """Return the import that the contract gives an assignment to, and those that would get it in its absence."""
     view = declaration_view(record)
     views = {each["since"]["statement"]: each for each in (*view.get("earlier_imports", ()), *view["imports"])}
-    fitting = []
-    while {"number", "movements"} <= payload.keys() and (target := assigned_import(record, payload)):
-        fitting.append(views[target.since_statement.hex()])
-        record = record.with_additions(imports=tuple(each for each in record.all_imports if each is not target))
+    fitting = [views[each.since_statement.hex()] for each in fitting_imports(record, payload)]
     return {"assigned_import": next(iter(fitting), None), "also_fitting": fitting[1:]}
 
 

@@ -176,6 +176,18 @@ def test_the_transit_of_goods_that_arrive_from_china_is_not_lodged(connect):
     assert ["for goods that arrive from the other side" in each for each in office.dead.values()] == [True]
 
 
+def test_a_list_that_fits_several_imports_must_say_which_it_means(connect):
+    lot = ChineseLot(2)
+    for event in ("declare", "cancel", "declare"):
+        fields = {"reason": "pests"} if event == "cancel" else {}
+        lot.post.do(f"declaration.{event}_import", KZ, lot.ucr, {"number": kazakh_number(1), **fields})
+    office, about = connect(lot), {"subject": lot.ucr}
+
+    assert office.send(decision("assign", movements=lot.trucks[:1]) | about) == []
+    assert ["fits several imports" in each for each in office.dead.values()] == [True]
+    assert office.send(decision("assign", movements=lot.trucks[:1], latest=True) | about) == ["assign_import"]
+
+
 def test_a_list_that_frees_a_truck_is_logged(connect, caplog):
     lot = ChineseLot(2)
     office = connect(lot, "kz-kgd/officer")  # a system must name the trucks that it frees
