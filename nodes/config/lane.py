@@ -15,6 +15,7 @@ the terminal's private key.
 | `reread_s`, `patience_s`, `unseen_s` | how long it reads again, waits to call a person, and remembers a vehicle |
 | `settle_s` | how long a stable mass must last before [it counts](docs/reference/lanes.md#a-visit) |
 | `zero_between_trucks` | true if an entry signal admits one truck at a time, so that the scale shows zero |
+| `runs_without` | [the equipment](docs/reference/lanes.md#what-an-unattended-lane-needs) whose absence you accept |
 | `strictness` | `normal`, `strict` or `lenient` about [poor readings](docs/reference/readings.md#poor-readings) |
 | `listen` | where devices post to `/NAME`. **It is unauthenticated:** keep it on the gate's own network |
 | `opens_offline` | false keeps the barrier shut in [an outage](docs/reference/lanes.md#offline) |
@@ -74,12 +75,14 @@ from comity._api.bridge.drivers.mqtt import Broker
 from comity._api.bridge.drivers.weighbridge import OpcUaSource, TcpLineSource
 from comity._api.bridge.lane.core.rules import LaneRules, SideExit
 from comity._api.bridge.lane.devices.message import READING_FIELDS
+from comity._api.bridge.lane.devices.needs import ESSENTIAL_NEEDS, unaccepted_risks
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._contracts.escort.lane_steps import LANE_STEPS
 from comity._contracts.escort.payloads.lanes import MAX_SYSTEMS
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload
+from comity._nodes.config import ConfigError
 from comity._nodes.config.bridge import load_fleet_config, read_broker, read_ledger
 from comity._nodes.config.declared import read_fields
 from comity._nodes.config.lane_equipment import (
@@ -119,6 +122,14 @@ def load_lane_config(path: str | Path) -> LaneConfig:
     config = LaneConfig(file, ledger, ledger.policy, data, participant, key, **parts)
     config = _with_offers(table, config)
     table.end()
+    return config
+
+
+def load_lane_to_run(path: str | Path) -> LaneConfig:
+    """Also refuse a lane that lacks equipment. Its stops and alarms must stay within reach, so only a start does."""
+    config = load_lane_config(path)
+    if risks := unaccepted_risks(config.rules, config.readings):
+        raise ConfigError(f"{config.path}: {risks}")
     return config
 
 
@@ -215,6 +226,8 @@ def _rules(
         raise table.fault("signs", "weigh_in and weigh_out need a [weighbridge] that shows the gross mass")
     if rules.zero_between_trucks and "weighbridge" not in devices:
         raise table.fault("zero_between_trucks", "expected it only in a lane with a scale")
+    if not set(rules.runs_without) <= ESSENTIAL_NEEDS.keys():
+        raise table.fault("runs_without", f"expected some of {', '.join(ESSENTIAL_NEEDS)}")
     if len(rules.name) > MAX_NAME_CHARS:
         raise table.fault("lane", f"expected at most {MAX_NAME_CHARS} characters, got {len(rules.name)}")
     return rules

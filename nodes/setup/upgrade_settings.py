@@ -88,7 +88,22 @@ def _installation(path: Path, origin: str) -> Iterator[SettingChange]:
             yield from _installed_program(site, program, kind, origin, f"{path}: {program.kind}.{program.name}")
 
 
+def _read_lane(file: Path) -> LaneConfig:
+    """Read even a lane that may not start, because the remedy for that cannot come first."""
+    from comity._nodes.config.lane import load_lane_config
+
+    return load_lane_config(file)
+
+
 def _lane(config: LaneConfig, stated: Stated) -> Iterator[_Advice]:
+    from comity._api.bridge.lane.devices.needs import unaccepted_risks
+
+    if risks := unaccepted_risks(config.rules, config.readings):
+        yield _Advice(
+            f"{risks}. Otherwise it no longer starts. Add that line while the lane is stopped for the upgrade, because "
+            "the previous release refuses it.",
+            comes_first=False,
+        )
     for reader in stated["readings"]:
         name = reader["name"]
         if name in config.rules.required and "required" not in reader:
@@ -161,7 +176,7 @@ _FLEET = _FileKind("fleet", frozenset())
 
 def _program(kind: _FileKind, file: Path, source: str) -> Iterator[SettingChange]:
     try:
-        config = reader_of(f"{kind.stem}.toml")(file)
+        config = _read_lane(file) if kind.stem == "lane" else reader_of(f"{kind.stem}.toml")(file)
     except ConfigError as error:
         yield SettingChange(source, fault_in(file, error), comes_first=True)
         return

@@ -144,6 +144,7 @@ async def lane(started: DemoNetwork, folder: Path, name: str) -> AsyncIterator[L
         "lane": name,
         "signs": ["reach_border", "offer"],
         "listen": f"127.0.0.1:{found.listen}",
+        "runs_without": ["presence", "entry_signal", "rear_camera", "second_identifier"],
     }
     text = "".join(f"{key} = {json.dumps(value)}\n" for key, value in lines.items())
     for device, kind, value in (

@@ -116,6 +116,7 @@ def check(file: Path, as_json: bool, listen_s: float | None = None, open_barrier
 
 def _check_file(file: Path, *, needs_idle_lane: bool) -> tuple[list[BridgeCheckResult], LaneDevices | None]:
     from comity._api.bridge.config import LaneConfig, LaneDevices
+    from comity._api.bridge.lane.devices.needs import unaccepted_risks
     from comity._nodes.cli.bridges.check import BridgeCheckResult, check_devices, check_fleet, check_lane, is_running
     from comity._nodes.config.lane import has_only_devices, load_bridge_config, load_lane_devices
 
@@ -128,7 +129,10 @@ def _check_file(file: Path, *, needs_idle_lane: bool) -> tuple[list[BridgeCheckR
     check_store(file, config.data)
     if needs_idle_lane and (not isinstance(config, LaneConfig) or is_running(config)):
         stop("--listen and --open-barrier need a lane that is not running; a fleet has --dry-run", EXIT_USAGE)
-    return (check_lane(config), config.devices) if isinstance(config, LaneConfig) else (check_fleet(config), None)
+    if not isinstance(config, LaneConfig):
+        return check_fleet(config), None
+    risks = unaccepted_risks(config.rules, config.readings)
+    return [*check_lane(config), *([BridgeCheckResult("equipment", risks)] if risks else [])], config.devices
 
 
 def _print_checks(found: list[BridgeCheckResult], as_json: bool) -> None:
@@ -295,9 +299,9 @@ def lane(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
     alerts an officer. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
     """
     from comity._nodes.cli.bridges.lane import run_lane
-    from comity._nodes.config.lane import load_lane_config
+    from comity._nodes.config.lane import load_lane_config, load_lane_to_run
 
-    config = _load_config(load_lane_config, file)
+    config = _load_config(load_lane_config if dry_run else load_lane_to_run, file)
     if not dry_run:
         claim_store(file, config.data)
 

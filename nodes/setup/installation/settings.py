@@ -25,7 +25,7 @@ FlatSettings = dict[tuple[str, ...], Any]
 _READERS = {
     "validator.toml": "validator:load_validator_config",
     "gateway.toml": "gateway:load_gateway_config",
-    "lane.toml": "lane:load_lane_config",
+    "lane.toml": "lane:load_lane_to_run",
     "fleet.toml": "bridge:load_fleet_config",
     "connect.toml": "connect:load_connector_config",
 }

@@ -136,7 +136,7 @@ def test_a_plan_takes_a_requests_terms_and_a_plate_with_two_trips_decides_nothin
 
 
 def test_a_plan_asks_who_drives_and_says_what_its_guarantee_is_worth(world):
-    vehicle = "--vehicle KZ/105ABC18 --empty --carrier CARRIER"
+    vehicle = "--vehicle KZ/105ABC18 --empty --carrier kz/carrier/steppe"
     plan = f"movement plan {vehicle} --corridor-m 200 --limit-to-border 2h --guarantee G1,100,USD"
     assert "--manned" in run(plan, 2)
     assert "the guarantee is 1.00 USD" in run(f"{plan} --manned")

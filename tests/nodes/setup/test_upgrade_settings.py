@@ -16,13 +16,15 @@ HEAD = 'gateway = "http://127.0.0.1:1"\npolicy = "t"\nkey = "k"\ndata = "data"\n
 CONNECTOR = f'{HEAD}participant = "kz-kgd/system"\n'
 INPUT = '[in.broker]\nfolder = "in"\n'
 PORTAL = 'name = "portal", kind = "message", reads = ["plate", "answer"]'
+RUNS_WITHOUT = 'runs_without = ["scale", "presence", "entry_signal", "rear_camera", "second_identifier"]'
 
 
-def lane(portal=f"{PORTAL}, required = true, yes_needs_plate = true", listen="10.0.0.1"):
+def lane(portal=f"{PORTAL}, required = true, yes_needs_plate = true", listen="10.0.0.1", accepted=RUNS_WITHOUT):
     return f"""{HEAD}participant = "kz/lane/exit"
 authority = "kz-kgd"
 log = "{ORIGIN}"
 lane = "exit"
+{accepted}
 signs = ["arrive"]
 listen = "{listen}:8090"
 readings = [{{ name = "plates", kind = "vehicle" }}, {{ {portal} }}]
@@ -40,6 +42,7 @@ def found_in(folder, text):
     [
         (lane(f"{PORTAL}, yes_needs_plate = true"), "required = false"),
         (lane(f"{PORTAL}, required = true"), "yes_needs_plate = false"),
+        (lane(accepted=""), RUNS_WITHOUT),
         (lane(listen="post"), "Give listen an IP address"),
         (
             f'{CONNECTOR}{INPUT}codes.P = "declaration.release"',
@@ -53,7 +56,7 @@ def test_a_default_that_has_changed_is_named(tmp_path, text, advice):
     (change,) = found_in(tmp_path, text)
 
     assert advice in change.text
-    assert change.comes_first == ("UTF-8" not in advice)
+    assert change.comes_first == ("UTF-8" not in advice and advice != RUNS_WITHOUT)
 
 
 @pytest.mark.parametrize(

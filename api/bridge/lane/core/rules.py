@@ -61,6 +61,8 @@ class LaneRules:
     zero_between_trucks: bool = False
     # The systems whose yes counts only with a plate.
     yes_needs_plate: tuple[str, ...] = ()
+    # The equipment whose absence the operator has accepted.
+    runs_without: tuple[str, ...] = ()
 
     @property
     def sealing_s(self) -> float:

@@ -2,18 +2,18 @@
 
 ## What an unattended lane needs
 
-Where no officer watches, only the equipment tells one truck from the next. A lane that lacks some of it still runs,
-with the risks below, and `comity bridge check` warns of them. The lane's file does not show the kind of sensor or the
-portal's place, so check those two yourself.
+Where no officer watches, only the equipment tells one truck from the next. So a lane does not start without the
+equipment that has a name below, unless its file accepts the risk, as in `runs_without = ["rear_camera"]`. The file does
+not show the kind of sensor or the portal's place, so check those two yourself.
 
 | equipment | in the lane's file | without it |
 | --- | --- | --- |
-| a scale under the waiting truck | `weighbridge`, or `mass` without `once` | two close trucks can be taken for one |
-| a light curtain, not only a loop | a reader of `presence` | half a truck, or two trucks, can be weighed |
-| an entry signal | `zero_between_trucks = true` | a follower can get another truck's mass or answer, or lose its yes |
+| `scale`, under the waiting truck | `weighbridge`, or `mass` without `once` | two close trucks can be taken for one |
+| `presence`: a light curtain, not only a loop | a reader of `presence` | half a truck, or two trucks, can be weighed |
+| `entry_signal` | `zero_between_trucks = true` | a follower can get another truck's mass or answer, or lose its yes |
+| `rear_camera` | a reader of `trailer` | an unread truck can pass as the one behind it |
+| `second_identifier` | a second reader of `plate`, or one of `tags` | a truck can be taken for one with a near plate |
 | a front camera | a reader of `plate` | a truck that only its tag names waits for an officer |
-| a rear camera | a reader of `trailer` | an unread truck can pass as the one behind it |
-| a second camera or a tag reader | a reader of `plate` or `tags` | a truck can be taken for one with a near plate |
 | a trigger for the cameras | `trigger` | after a gap, the truck waits for an officer |
 | the portal's yes, if it has a portal | no `required = false` | a truck passes if the portal fails, or answers late |
 | a plate in that yes | no `yes_needs_plate = false` | an unread truck's yes counts for another |
@@ -25,6 +25,7 @@ the next one out of the cameras' view. Comity does not operate it, so the site's
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from enum import Enum
 
@@ -59,6 +60,13 @@ class Need(Enum):
     PORTAL_AT_DECK = "that the portal stands at the deck; up the queue, a follower's misread yes can replace a no"
 
 
+# By their names in `runs_without`. Each other lack only stops trucks, or is stated in a reader's own settings.
+ESSENTIAL_NEEDS = {
+    need.name.lower(): need
+    for need in (Need.SCALE, Need.PRESENCE, Need.ENTRY_SIGNAL, Need.REAR_CAMERA, Need.SECOND_IDENTIFIER)
+}
+
+
 def lacking(rules: LaneRules, readers: Sequence[ReaderConfig], *, has_trigger: bool) -> list[Need]:
     systems = [reader for reader in readers if "answer" in reader.reads]
     weighs_once = any(rule.once for reader in readers if reader.mapping for rule in reader.mapping.fields.values())
@@ -74,6 +82,19 @@ def lacking(rules: LaneRules, readers: Sequence[ReaderConfig], *, has_trigger: b
         Need.NAMED_YES: all(system.name in rules.yes_needs_plate for system in systems if "plate" in system.reads),
     }
     return [need for need, met in is_met.items() if not met]
+
+
+def unaccepted_risks(rules: LaneRules, readers: Sequence[ReaderConfig]) -> str:
+    """Return why a lane may not start with this equipment, or an empty text if it may."""
+    needs = lacking(rules, readers, has_trigger=True)
+    names = [name for name, need in ESSENTIAL_NEEDS.items() if need in needs]
+    unaccepted = [name for name in names if name not in rules.runs_without]
+    if not unaccepted:
+        return ""
+    return (
+        f"the lane lacks {', '.join(unaccepted)}, so it could open for the wrong truck. Add that equipment, or accept "
+        f"the risk with runs_without = {json.dumps(names)}"
+    )
 
 
 def to_check_on_site(readers: Sequence[ReaderConfig]) -> list[Need]:

@@ -10,7 +10,7 @@ of departure: only that side's connector reports there, and its report counts fo
 | --- | --- |
 | A declaration does not name the carrier, or does not exist. | Its declarant names the carrier. |
 | A declaration is not released, or not recognised. | The customs service whose decision is missing. |
-| The request fits no route or several, lacks its containers, or has neither `manned` nor `truck`. | The carrier requests again. |
+| The request fits no route or several, or lacks its containers or `manned`. | The carrier requests the trip again. |
 | The vehicle has a plan that has not started. | The carrier starts that trip, or an officer cancels it. |
 | No route is agreed, the receiver is not listed, or anything else. | An officer plans or declines it. |
 

@@ -1,4 +1,4 @@
-"""`comity bridge check` names what a lane lacks to run unattended."""
+"""`comity bridge check` names what a lane lacks to run unattended, and a lane starts only if its file accepts that."""
 
 import re
 import tomllib
@@ -7,8 +7,10 @@ import pytest
 import tomlkit
 
 from comity._api.bridge.lane.devices.needs import Need
-from tests.support.commands import run_command
+from comity._nodes.config.lane import load_lane_to_run
+from tests.support.commands import assert_refused, run_command
 from tests.support.manual.tutorial import DOCS
+from tests.support.nodes.lane_config import written
 
 UNATTENDED = """
 lane = "1"
@@ -48,7 +50,7 @@ def check_without(tmp_path, monkeypatch):
         ([', "plate"'], []),
     ],
 )
-def test_a_lane_that_lacks_something_is_warned_and_passes(check_without, texts, needs):
+def test_a_trial_of_devices_that_lack_something_is_warned_and_passes(check_without, texts, needs):
     result = check_without(*texts)
     assert (result.exit_code, [need for need in Need if f"warning: {need.value}" in result.stderr]) == (0, needs)
     assert f"not checked: {Need.PORTAL_AT_DECK.value}" in result.stderr
@@ -75,3 +77,31 @@ def test_the_lanes_of_the_example_installations_lack_nothing(check_without, name
         settings = {key: table[key] for key in table.keys() - {"machine", "port", "post", "customs_lane"}}
         result = check_without(content=tomlkit.dumps({"lane": "1", **settings}))
         assert (result.exit_code, [need for need in Need if f"warning: {need.value}" in result.stderr]) == (0, [])
+
+
+ACCEPTED = 'runs_without = ["presence", "entry_signal", "rear_camera", "second_identifier"]'
+
+
+@pytest.mark.parametrize("stated", ["", ACCEPTED.replace('"presence", ', "")])
+def test_a_lane_does_not_start_with_a_risk_that_its_file_does_not_accept(tmp_path, stated):
+    result = run_command("bridge", "lane", written(tmp_path, stated), "--for", "1")
+
+    assert_refused(result, ACCEPTED, status=2)
+    assert not (tmp_path / "lane").exists()
+
+
+def test_a_lane_may_start_with_the_risks_that_its_file_accepts(tmp_path):
+    assert load_lane_to_run(written(tmp_path, ACCEPTED)).rules.name == "2"
+
+
+def test_the_check_fails_for_a_lane_that_would_not_start(tmp_path, monkeypatch):
+    monkeypatch.setattr("comity._nodes.cli.bridges.check.check_lane", lambda _: [])
+
+    assert ACCEPTED in run_command("bridge", "check", written(tmp_path), status=1).stdout
+    run_command("bridge", "check", written(tmp_path, ACCEPTED), status=0)
+
+
+def test_unknown_equipment_cannot_be_accepted(tmp_path):
+    result = run_command("bridge", "check", written(tmp_path, 'runs_without = ["camera"]'))
+
+    assert_refused(result, "expected some of scale", status=2)

@@ -76,13 +76,15 @@ def adopt_and_upgrade(folder, bundle, earlier):
     sides = two_sides(folder, bundle)
     for side in sides:
         for _ in side.site.of_kind("lanes"):
-            side.edit("zero_between_trucks = true\n", "")  # the earlier release would refuse it
+            side.edit("zero_between_trucks = true\n", "")  # a risk that the earlier release took unasked
         side.edit("-gateway-1]\n", "-gateway-1]\nplaintext = true\n")
     for side, other in zip(sides, reversed(sides), strict=True):
         side.edit("[machines]", f'copy_from = ["{other.name}={other.site.urls[0]}"]\n[machines]')
     install_earlier_release(sides, earlier)
     keys = {path: path.read_bytes() for path in folder.glob("*/var/lib/**/*.key")}
     for side in sides:
+        for lane in side.site.of_kind("lanes"):
+            side.edit(f"[lanes.{lane.name}]\n", f'[lanes.{lane.name}]\nruns_without = ["entry_signal"]\n')
         applied = side.apply()
         assert (applied.count("assign_steps"), applied.count("require_steps")) == (2, 0)
         assert "participant.key" not in applied
