@@ -9,6 +9,7 @@ import sys
 import pytest
 
 from comity._contracts.catalogue import default_versions
+from comity._contracts.registry.terminal_steps import STEPS
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from comity.client import RejectedStatement
 from comity.verify import verify
@@ -82,7 +83,9 @@ class Registrars:
         """Take the step that the plan prints. Return whether nothing is left to do."""
         step = json.loads(run_command("upgrade", "plan", *self.options(side), "--json", status=0).stdout)["next"]
         if step["command"]:
-            run_command(*shlex.split(step["command"])[1:], status=0)
+            # The terminals of those demos are all lanes of customs, and the plan asks which steps each one signs.
+            line = step["command"].replace("--step STEP", " ".join(f"--step {each}" for each in STEPS))
+            run_command(*shlex.split(line)[1:], status=0)
         elif "propose something else and withdraw it" in step["text"]:
             self._fillers += 1
             name, change = f"{side}/filler-{self._fillers}", ("--parameter", "offer_lapse_s=4321")
