@@ -1,4 +1,4 @@
-"""What operators are told about the gateway's setting `certificate_evidence`, which only a founding turns on."""
+"""What operators are told about the gateway's setting `certificate_evidence`, which real authorities must choose."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ _DISCLOSURE = (
     "declaration and its documents, with the numbers and masses of other carriers' trips "
     "(docs/explanations/privacy.md)"
 )
-FOUNDING_NOTE = f"the gateways of a new network have {SETTING} = true: {_DISCLOSURE}"
+REHEARSAL_NOTE = f"the gateways of a rehearsal have {SETTING} = true: {_DISCLOSURE}"
 UPGRADE_NOTE = (
-    f'{SETTING} is off at this gateway, so most firms get "not shown" instead of a verdict. No upgrade turns it on. '
+    f'{SETTING} is off at this gateway, so most firms get "not shown" instead of a verdict. '
     f"With it, {_DISCLOSURE}. That includes earlier trips, and the other side's records. "
     f"Both authorities should agree first. Then set {SETTING} = true at every gateway that has this release."
 )

@@ -24,7 +24,7 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values, with_required_values
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
-from comity._nodes.setup.certificate_evidence import FOUNDING_NOTE
+from comity._nodes.setup.certificate_evidence import REHEARSAL_NOTE
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -172,9 +172,10 @@ def network_init(
         _usage_error(str(error))
     _warn(Genesis.decode(made.genesis.read_bytes()), production)
     if as_json:
-        click.echo(json.dumps(_network_json(made), indent=2))
+        click.echo(json.dumps(_network_json(made) | {"notes": [REHEARSAL_NOTE]}, indent=2))
     else:
         _show_network(made)
+        click.echo(REHEARSAL_NOTE)
 
 
 @network.command("trial")
@@ -238,7 +239,6 @@ def _network_json(made: Network) -> dict[str, Any]:
     return {
         "directory": str(made.directory),
         "origin": made.origin,
-        "notes": [FOUNDING_NOTE],
         "authorities": [
             {
                 "name": a.name,
@@ -268,7 +268,6 @@ def _show_network(made: Network) -> None:
     for gateway_node in made.gateways:
         if gateway_node.config.with_name(COPIER_KEY).exists():
             click.echo(enrolment_advice(gateway_node.config, gateway_node.authority, gateway_node.name))
-    click.echo(FOUNDING_NOTE)
     prepared = [each.key("envelope") for each in made.authorities if each.key("envelope").exists()]
     for path in prepared:
         click.echo(f"its registrar publishes the envelope key: comity envelope publish-key --public-key {path}.pub")
@@ -497,7 +496,6 @@ def network_agree(
         }
         click.echo(json.dumps(document, indent=2))
     elif made is not None and (directory / NEW_INSTALLATION).exists():
-        click.echo(f"note: {FOUNDING_NOTE}", err=True)
         click.echo(f"{made.origin} is founded.\nNext: Run comity install apply again, to write the machines' folders.")
     elif made is not None:
         _show_network(made)
@@ -546,7 +544,6 @@ def _show_agreement(agreement: Agreement, own: str) -> None:
     click.echo(f"{terms.origin}, from {begins} UTC")
     click.echo("  final with more than half of the validators of each authority")
     click.echo(f"  contracts  {', '.join(f'{name} {version}' for name, version in sorted(terms.contracts.items()))}")
-    click.echo(f"  {FOUNDING_NOTE}")
     changed = ", ".join(f"{name} = {value}" for name, value in sorted(terms.parameters.items()) if name != "corridor")
     click.echo(f"  parameters {changed}")
     for line in corridor_lines(corridor_of(terms.parameters)):

@@ -153,9 +153,6 @@ class Planner:
         self._history = History.load(site.folder)
         self._unstarted: list[str] = []
         self._peers: set[str] = set()
-        # The first run after the agreement creates the gateways, and so completes the founding.
-        has_been_applied = (site.folder / HISTORY).exists() or (site.folder / "gateways").exists()
-        self._is_founding = (site.folder / NEW_INSTALLATION).exists() and not has_been_applied
         self._adds_evidence: dict[str, bool] = {}
 
     def plan(self) -> Changes:
@@ -318,7 +315,7 @@ class Planner:
                 is_adopted = True
                 merge(managed, programs.key_setting(program), {})
         if is_new_gateway and config not in files and not is_adopted:
-            new |= programs.new_gateway_files(site, program, self._network.origin, is_founding=self._is_founding)
+            new |= programs.new_gateway_files(site, program, self._network.origin)
         written = {name: content for name, content in new.items() if name not in files}
         if config in files or config in new:
             written |= certificate_trust.ca_copy(site, program, self._changes)

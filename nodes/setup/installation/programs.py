@@ -17,7 +17,6 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
-from comity._nodes.setup import certificate_evidence
 from comity._nodes.setup.installation.gateways import copy_sources
 from comity._nodes.setup.installation.settings import merge
 from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id
@@ -161,11 +160,9 @@ def new_secrets(program: Program) -> dict[str, bytes]:
     return {ROUTINE_SECRET: b"whsec_" + base64.b64encode(secrets.token_bytes(32)) + b"\n"}
 
 
-def new_gateway_files(site: Installation, gateway: Program, origin: str, *, is_founding: bool) -> dict[str, bytes]:
-    """Return the files of a new gateway. Only those of a new network add evidence to certificates."""
+def new_gateway_files(site: Installation, gateway: Program, origin: str) -> dict[str, bytes]:
+    """Return the files of a new gateway."""
     chosen = {"unbound_tokens": False}
-    if is_founding:
-        chosen[certificate_evidence.SETTING] = True
     try:
         ca = certificates.load_authority((site.keys / "ca.pem").read_bytes(), (site.keys / "ca.key").read_bytes())
     except ValueError as error:

@@ -287,7 +287,8 @@ def init_network(
         files |= validator_keys(node.config.parent, node.name, neutral)
     parties = [Party(each.name, each.country, each.ca.certificate_pem) for each in made]
     peers = [Peer(each.name, each.authority, str(each.peer_address)) for each in validators]
-    files |= setting_files(network, genesis, parties, peers, {each.name: next(ports) for each in gateways})
+    metrics_ports = {each.name: next(ports) for each in gateways}
+    files |= setting_files(network, genesis, parties, peers, metrics_ports, adds_evidence=True)
     if documents:
         files = _with_documents(files, network, {each.name: each.ca_certificate for each in parties})
     write_files(files | {root / "network.toml": network_toml(network)})
@@ -363,6 +364,8 @@ def setting_files(
     parties: Sequence[Party],
     peers: Sequence[Peer],
     metrics_ports: Mapping[str, int],
+    *,
+    adds_evidence: bool,
 ) -> FileContents:
     """Return the files that follow from the agreement: the genesis record, the policies and the nodes'
     configuration. `metrics_ports` has a port for each gateway.
@@ -403,7 +406,7 @@ def setting_files(
             gateways=[each.name for each in network.gateways if each.authority == validator.authority],
             signs=() if own else ("cosigner", "log"),
         )
-    chosen = {certificate_evidence.SETTING: True, "unbound_tokens": False}
+    chosen = {certificate_evidence.SETTING: adds_evidence, "unbound_tokens": False}
     for gateway in network.gateways:
         files |= gateway_settings(
             gateway.config.parent,

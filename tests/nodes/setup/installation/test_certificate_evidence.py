@@ -1,8 +1,6 @@
-"""Only the founding of a network lets its gateways add evidence to certificates."""
+"""Outside a rehearsal, a gateway adds evidence to certificates only if its operator says so."""
 
-import shutil
 import tomllib
-from pathlib import Path
 
 import pytest
 
@@ -11,7 +9,6 @@ from tests.nodes.setup.installation.desk_support import MACHINES, apply, founded
 from tests.nodes.setup.provisioning.node_folders_support import storage_tables
 from tests.support.commands import run_command
 
-SOURCE = Path("ru-fts/gateways/ru-fts-gateway-1")
 SECOND = '[gateways.ru-fts-gateway-2]\nmachine = "region"\n'
 
 
@@ -33,21 +30,12 @@ def test_a_network_in_one_place_has_it_and_says_so(tmp_path):
     assert [load_gateway_config(file).certificate_evidence for file in tmp_path.rglob("gateway.toml")] == [True] * 2
 
 
-def test_a_gateway_that_is_added_later_needs_the_operators_word(desk):
+def test_every_gateway_of_an_installation_needs_the_operators_word(desk):
+    assert settings() == [False]
+    apply("-gateway-1]\n", "-gateway-1]\ncertificate_evidence = true\n")
     assert settings() == [True]
     storage = "".join(storage_tables(f"gateways.ru-fts-gateway-{number}.") for number in (1, 2))
     assert "off at ru-fts-gateway-2" in apply("[lanes.yard]", f"{SECOND}{storage}[lanes.yard]")
     assert settings() == [True, False]
     assert "off at" not in apply(SECOND, f"{SECOND}certificate_evidence = true\n")
     assert settings() == [True, True]
-
-
-def test_neither_an_upgrade_nor_a_recreated_folder_turns_it_on(desk):
-    config = SOURCE / "gateway.toml"
-    config.write_text(config.read_text().replace("certificate_evidence = true\n", ""))
-    apply()
-    assert settings() == [False]
-    shutil.rmtree(SOURCE.parent)
-    shutil.rmtree(MACHINES)
-    apply()
-    assert settings() == [False]
