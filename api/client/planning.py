@@ -67,7 +67,10 @@ def place_of_post(corridor: Corridor, typed: str, field: str) -> str:
         return typed
     post = corridor.post(typed.upper())
     if post is None:
-        raise PostError(field, f"expected one of {', '.join(each.code for each in corridor.posts)}, got {typed}")
+        posts = ", ".join(each.code for each in corridor.posts)
+        may_be_inland = "/" in typed and field.removeprefix("--") in ("post", "route")
+        inland = f"{typed}@LATITUDE,LONGITUDE in millionths of a degree, or " if may_be_inland else ""
+        raise PostError(field, f"expected {inland}one of {posts}, got {typed}")
     if "/" in post.code and post.position is None:
         raise PostError(field, f"the ledger has no position for it: expected {post.code}@LATITUDE,LONGITUDE")
     return post.place

@@ -122,7 +122,8 @@ ADVICE: dict[Outcome, Advice] = {
     O.PARTICIPANT_UNKNOWN: Advice("No participant with this id is enrolled.", "Enrol first (`registry.enrol`)."),
     O.PARTICIPANT_ALREADY_ENROLLED: Advice(
         "A participant has this id already.",
-        "To add a key, use `registry.rotate`. For somebody else, choose another id.",
+        "To replace its key or add one, use `comity participant rotate` (`registry.rotate`). For somebody else, choose"
+        " another id.",
     ),
     O.REGISTRY_TRANSITION_NOT_ALLOWED: Advice(
         "This is not possible in the current state of the key. A revoked key stays revoked.",

@@ -104,6 +104,8 @@ def enable_copying(config: Path, sources: Sequence[Mapping[str, str]], ca: Path 
         raise ConfigError(f"{config}: expected a table [attachments]: this gateway keeps no files")
     if gateway.copying is not None:
         raise ConfigError(f"{config}: copies already; to change its sources, edit [[attachments.copy.sources]]")
+    if ca is not None and len({each["authority"] for each in sources}) > 1:
+        raise ConfigError("a CA vouches for one authority only: with --ca, name only the gateways of that authority")
     participant = copier_id(gateway.authority, gateway.name)
     cas = {} if ca is None else {each["authority"]: _text_of(ca).encode() for each in sources}
     files = with_copying({config: _text_of(config)}, config, participant, sources, cas)

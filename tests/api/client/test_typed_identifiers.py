@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.client.planning import place_of_post
+from comity._api.client.planning import PostError, place_of_post
 from comity._api.client.sdk.signing import payload_of
 from comity._api.client.typed_identifiers import (
     canonical_subject,
@@ -116,3 +116,8 @@ def test_typescript_reads_every_field_alike(tmp_path):
     given = json.dumps({"options": options, "posts": posts, "calls": calls + SPECIAL_CALLS})
     shutil.copy(Path(__file__).with_name("typed_identifiers.test.mjs"), tmp_path)
     installed_typescript.run(tmp_path, "node", "typed_identifiers.test.mjs", env=os.environ | {"GIVEN": given})
+
+
+def test_a_yard_without_its_position_is_asked_for_it():
+    with pytest.raises(PostError, match="expected CN/MILL-4@LATITUDE,LONGITUDE"):
+        place_of_post(pilot_corridor(), "CN/MILL-4", "--post")

@@ -8,7 +8,7 @@ from comity._nodes.config import Address, ConfigError, load_gateway_config
 from comity._nodes.setup.provisioning.additional_gateway import make_gateway
 from comity._nodes.setup.provisioning.rehearsal_network import document_statements, init_network
 from tests.nodes.setup.provisioning.node_folders_support import share_storage
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 
 SOURCE = "cn-gacc=https://gateway.example:8443"
 
@@ -85,6 +85,17 @@ def test_that_command_takes_the_other_authoritys_ca(tmp_path):
     run_command("attachment", "copy-from", SOURCE, "--config", path, "--ca", ca, status=0)
 
     assert load_gateway_config(path).copying.sources[0].authority_ca.read_bytes() == ca.read_bytes()
+
+
+def test_one_ca_is_not_trusted_for_two_authorities(tmp_path):
+    made = network(tmp_path)
+    path, ca = made.gateways[0].config, made.directory / "authorities/cn-gacc/ca.pem"
+    before = files_in(path.parent)
+
+    done = run_command("attachment", "copy-from", SOURCE, "uz-sct=https://other.example", "--config", path, "--ca", ca)
+
+    assert_refused(done, "one authority only", status=2)
+    assert files_in(path.parent) == before
 
 
 @pytest.mark.parametrize("source", ["https://gateway.example", "cn-gacc=gateway.example", "cn-gacc=https://a:b@c"])
