@@ -15,7 +15,7 @@ from comity._api.client import blocking_operations, operations
 from comity._api.client.exchange import Reply, media_type_of, problem_of
 from comity._api.client.http import AsyncClient, Client
 from comity._api.client.sender.gateways import Gateways
-from comity._api.client.sender.verdicts import Verdict, classify, is_from_gateway
+from comity._api.client.sender.verdicts import Handling, classify, is_from_gateway
 from comity._api.runtime.http_clients import remote_client
 
 # A gateway that works gives these answers too.
@@ -161,6 +161,6 @@ def _is_success(response: httpx.Response) -> bool:
 def _judge(response: httpx.Response, reply: Reply) -> tuple[httpx.Response, bool]:
     """Return a refusal that can be read again, and whether it is that of a gateway that works."""
     error = problem_of(reply)
-    works = is_from_gateway(error) and (classify(error) is not Verdict.TRY_AGAIN or error.code in _ORDINARY_CODES)
+    works = is_from_gateway(error) and (classify(error) is not Handling.TRY_AGAIN or error.code in _ORDINARY_CODES)
     response.headers.pop("content-encoding", None)  # reading has decoded it
     return httpx.Response(reply.status, headers=response.headers, content=reply.content), works

@@ -16,7 +16,7 @@ from comity._api.client.http import (
     ClientError,
     RejectedStatement,
 )
-from comity._api.client.sender.verdicts import Verdict, classify
+from comity._api.client.sender.verdicts import Handling, classify
 from comity._ledger.statement import Statement
 from comity._nodes.demo.delivery import PermanentFailure, Receipt, TemporaryFailure
 
@@ -66,7 +66,7 @@ def _meaning_of(error: ClientError) -> TemporaryFailure | PermanentFailure | Cli
     """Classify a client error as a temporary or permanent failure. Unexpected errors are left unchanged."""
     if isinstance(error, RejectedStatement):
         return PermanentFailure(error.outcome, error.detail)
-    if classify(error) is Verdict.TRY_AGAIN:
+    if classify(error) is Handling.TRY_AGAIN:
         after_s = getattr(error, "retry_after_s", None) or RETRY_AFTER_S
         return TemporaryFailure(str(error), after_s, getattr(error, "missing_authorities", ()))
     return error

@@ -23,7 +23,7 @@ from comity._api.client.http import AsyncClient
 from comity._api.client.onboard import OnboardDevice
 from comity._api.client.sender.repair import DAMAGED
 from comity._api.client.sender.rounds import ROUND_ENDING_ERRORS
-from comity._api.client.sender.verdicts import Verdict, classify
+from comity._api.client.sender.verdicts import Handling, classify
 from comity._api.runtime.backoff import Backoff
 from comity._contracts.escort.base.positions import UNDER_WAY
 from comity._contracts.escort.record import SENT_BACK
@@ -103,7 +103,7 @@ class OutboxSender:
                 self._with_work.add(name)
         now_s = time.monotonic()
         self._early.discard(name)
-        if sent is not None and sent.last_error is not None and classify(sent.last_error) is Verdict.TOO_EARLY:
+        if sent is not None and sent.last_error is not None and classify(sent.last_error) is Handling.TOO_EARLY:
             self._early.add(name)
         if sent is None or sent.last_error is not None:
             self._next_s[name] = now_s + self._backoffs[name].next_s()

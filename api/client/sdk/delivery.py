@@ -43,7 +43,7 @@ from comity._api.client.sender.queue import INCIDENT, POSITION, Entry, Queue, Qu
 from comity._api.client.sender.runtime import AsyncRuntime, Runtime, TimedOut, resolved, run_blocking
 from comity._api.client.sender.sender import Report, Sender
 from comity._api.client.sender.spare import hold_in_memory, pending_twin
-from comity._api.client.sender.verdicts import OTHER_LEDGER, Verdict, classify, is_from_gateway
+from comity._api.client.sender.verdicts import OTHER_LEDGER, Handling, classify, is_from_gateway
 from comity._api.client.track import Track
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement, parse_statement
@@ -103,7 +103,7 @@ class Attempts:
     async def failed(self, error: ClientError) -> None:
         """Wait until the next attempt is due, or raise."""
         delivery, gateways = self._delivery, self._gateways
-        if isinstance(error, ClientClosed) or classify(error) is not Verdict.TRY_AGAIN:
+        if isinstance(error, ClientClosed) or classify(error) is not Handling.TRY_AGAIN:
             raise error
         if _will_not_pass(error):
             self._answered.add(gateways.position)
@@ -341,7 +341,7 @@ class Delivery:
         try:
             await self.read(partial(self.sender.upload, file=file), deadline_s)
         except ClientError as error:
-            fate = "is kept in `refused`" if classify(error) is Verdict.REFUSED else "stays queued"
+            fate = "is kept in `refused`" if classify(error) is Handling.REFUSED else "stays queued"
             error.args = (f"{error}; its file is not uploaded, and {fate}",)
             raise
 

@@ -21,7 +21,7 @@ from comity._api.client.sender.gateways import PAUSE_FIRST_S, PAUSE_MAX_S, Gatew
 from comity._api.client.sender.queue import INCIDENT, POSITION, Entry, State
 from comity._api.client.sender.runtime import AsyncRuntime, Job, Runtime, TimedOut
 from comity._api.client.sender.sender import Report, Sender, await_finality, size_of, submit
-from comity._api.client.sender.verdicts import Verdict, classify
+from comity._api.client.sender.verdicts import Handling, classify
 from comity._api.runtime.backoff import Backoff
 
 WAVES_IN_FLIGHT = 8
@@ -360,7 +360,7 @@ class Dispatcher:
             await self._runtime.within(limit_s, partial(step, link))
         except ClientError as error:
             self.last_error = failure = error
-            if classify(error) is Verdict.REFUSED:
+            if classify(error) is Handling.REFUSED:
                 log.warning("refused, and kept in the outbox: %s", error)
         gateways.report(link, failure, self._runtime.now_s())
         if failure is not None or self._queue.is_empty():

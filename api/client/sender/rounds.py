@@ -10,7 +10,7 @@ from typing import Any
 from comity._api.client.errors import ClientError, GatewayDown, Overloaded, ProblemError, Unavailable, Unreachable
 from comity._api.client.sender.queue import INCIDENT, Entry, Refusal, State
 from comity._api.client.sender.sender import Report, Sender, size_of, submit
-from comity._api.client.sender.verdicts import OTHER_LEDGER, Verdict, classify
+from comity._api.client.sender.verdicts import OTHER_LEDGER, Handling, classify
 
 # These errors end a round: the next attempt would take as long and fail in the same way.
 ROUND_ENDING_ERRORS = (Unreachable, Overloaded, GatewayDown)
@@ -140,7 +140,7 @@ class Round:
                 self.result.batches += 1
             except (ClientError, OSError) as error:
                 self._note(error)
-                if isinstance(error, ProblemError) and classify(error) is Verdict.REFUSED:
+                if isinstance(error, ProblemError) and classify(error) is Handling.REFUSED:
                     self._on_refusal(Refusal(error, files=(file.data,)))
 
 

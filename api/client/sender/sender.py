@@ -18,7 +18,14 @@ from comity._api.client.sender.queue import INCIDENT, POSITION, WAVE_MAX_BYTES, 
 from comity._api.client.sender.runtime import resolved
 from comity._api.client.sender.trust import FollowedTrust
 from comity._api.client.sender.uploads import Uploads
-from comity._api.client.sender.verdicts import DATE_FAULTS, KEY_FAULTS, OTHER_LEDGER, Verdict, classify, is_from_gateway
+from comity._api.client.sender.verdicts import (
+    DATE_FAULTS,
+    KEY_FAULTS,
+    OTHER_LEDGER,
+    Handling,
+    classify,
+    is_from_gateway,
+)
 from comity._api.protocol.problems import problem_from_rejection
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.algorithms import PrivateKey
@@ -101,7 +108,7 @@ async def submit(link: Any, wave: Sequence[Entry], **options: Any) -> list[Any]:
         try:
             return list(await resolved(link.submit_many([each.raw for each in wave], **options)))
         except ClientError as error:
-            if classify(error) is Verdict.TRY_AGAIN:
+            if classify(error) is Handling.TRY_AGAIN:
                 return [error] * len(wave)
             # The refusal of a whole request does not say which statement caused it.
     results: list[Any] = []
@@ -109,7 +116,7 @@ async def submit(link: Any, wave: Sequence[Entry], **options: Any) -> list[Any]:
         try:
             results.append(await resolved(link.submit(entry.raw, **options)))
         except ClientError as error:
-            if classify(error) is Verdict.TRY_AGAIN:
+            if classify(error) is Handling.TRY_AGAIN:
                 return results + [error] * (len(wave) - len(results))
             results.append(error)
     return results
@@ -153,13 +160,15 @@ class Sender:
 
     def _judge(self, entry: Entry, error: ClientError, report: Report, *, has_overtaken: bool) -> None:
         verdict = classify(error)
-        if not isinstance(error, ProblemError) or (verdict is Verdict.TRY_AGAIN and not self._is_foreign(entry, error)):
+        if not isinstance(error, ProblemError) or (
+            verdict is Handling.TRY_AGAIN and not self._is_foreign(entry, error)
+        ):
             report.failure = error
             report.deferred.append((entry, error))
             return
-        if verdict is Verdict.SIGN_AGAIN and self._sign_again(entry, error):
+        if verdict is Handling.SIGN_AGAIN and self._sign_again(entry, error):
             return
-        if verdict is Verdict.TOO_EARLY:
+        if verdict is Handling.TOO_EARLY:
             waits = (entry.is_patient or has_overtaken) and self._has_patience(entry, error)
         elif error.code in KEY_FAULTS:
             waits = entry.is_patient and (entry.is_own or self._has_patience(entry, error))
@@ -301,7 +310,7 @@ class Sender:
         try:
             is_complete = await self._uploads.send_part(link, file)
         except ProblemError as error:
-            if classify(error) is Verdict.REFUSED:
+            if classify(error) is Handling.REFUSED:
                 self.queue.refuse_file(file, error)
             raise
         if is_complete:

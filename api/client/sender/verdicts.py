@@ -43,7 +43,7 @@ _TEMPORARY_STATUSES = (401, 404, 405, 408, 415, 429)
 _TEMPORARY_CODES = ("not_final", "not_further_cosigned", "too_many", OTHER_LEDGER)
 
 
-class Verdict(StrEnum):
+class Handling(StrEnum):
     TRY_AGAIN = "try again"
     TOO_EARLY = "too early"
     SIGN_AGAIN = "sign again"
@@ -57,16 +57,16 @@ def is_from_gateway(error: BaseException) -> bool:
     return str(error.document.get("type", TYPE_PREFIX)).startswith(TYPE_PREFIX)
 
 
-def classify(error: BaseException) -> Verdict:
+def classify(error: BaseException) -> Handling:
     """Return what to do about a statement or a file whose sending has failed."""
     if not isinstance(error, ProblemError) or not is_from_gateway(error):
-        return Verdict.TRY_AGAIN
+        return Handling.TRY_AGAIN
     if error.status >= 500 or error.status in _TEMPORARY_STATUSES or error.code in _TEMPORARY_CODES:
-        return Verdict.TRY_AGAIN
+        return Handling.TRY_AGAIN
     if error.code in KEY_FAULTS or error.code in DATE_FAULTS:
-        return Verdict.SIGN_AGAIN
+        return Handling.SIGN_AGAIN
     if error.document.get("too_early") is True or error.code in _MISSING_FILES:
-        return Verdict.TOO_EARLY
+        return Handling.TOO_EARLY
     if isinstance(error, RejectedStatement) and error.outcome_code in always_early():
-        return Verdict.TOO_EARLY
-    return Verdict.REFUSED
+        return Handling.TOO_EARLY
+    return Handling.REFUSED

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from comity._api.client.errors import ProblemError, RejectedStatement
 from comity._api.client.receipt import Receipt
-from comity._api.client.sender.verdicts import DATE_FAULTS, KEY_FAULTS, Verdict, classify
+from comity._api.client.sender.verdicts import DATE_FAULTS, KEY_FAULTS, Handling, classify
 from comity._api.connect.config import ConnectorConfig, Input
 from comity._api.connect.dead_letters import DeadLetters, plain_file_name
 from comity._api.connect.errors import BadMessageError, NotTakenError, NotYetError, backoff_s, for_one_message
@@ -267,7 +267,7 @@ def _log_warnings(message: InboxMessage, subject: str, warnings: Collection[str]
 
 def _outcome(result: Receipt | ProblemError) -> Outcome | None:
     with suppress(ValueError):
-        if isinstance(result, RejectedStatement) and classify(result) is not Verdict.TRY_AGAIN:
+        if isinstance(result, RejectedStatement) and classify(result) is not Handling.TRY_AGAIN:
             return Outcome(result.outcome_code)
     return None
 
@@ -276,6 +276,6 @@ def _refusal(error: ProblemError, intent: Intent) -> Exception:
     """Classify a gateway's refusal that is not an outcome known to this release."""
     reason = f"{intent.kind} about {intent.subject}: {error}"
     verdict = classify(error)
-    if verdict is Verdict.REFUSED:
+    if verdict is Handling.REFUSED:
         return BadMessageError(reason)
-    return NotYetError(reason) if verdict is Verdict.TOO_EARLY else NotTakenError(reason)
+    return NotYetError(reason) if verdict is Handling.TOO_EARLY else NotTakenError(reason)
