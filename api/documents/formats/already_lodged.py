@@ -65,7 +65,7 @@ _DAY_MS = 86_400_000
 Content = Mapping[str, Any]
 
 
-class Verdict(enum.Enum):
+class Likeness(enum.Enum):
     SAME = enum.auto()
     OTHER = enum.auto()
     UNKNOWN = enum.auto()
@@ -165,34 +165,34 @@ class Search:
     def consider(self, candidate: Candidate, found_under: str = "") -> None:
         is_derived = (found_under or candidate.ucr) in self.derived
         verdict = compare(self._result, candidate, self._secret, is_derived=is_derived)
-        if verdict is Verdict.SAME:
+        if verdict is Likeness.SAME:
             self.match = candidate
-        elif verdict is Verdict.UNKNOWN:
+        elif verdict is Likeness.UNKNOWN:
             self.doubt = self.doubt or candidate
         elif candidate.ucr == self.subject:
             self.subject = successor(self.subject, self._secret)
             self.derived.insert(0, self.subject)
 
 
-def compare(result: ImportResult, candidate: Candidate, secret: bytes, *, is_derived: bool) -> Verdict:
+def compare(result: ImportResult, candidate: Candidate, secret: bytes, *, is_derived: bool) -> Likeness:
     """Apply the rule. `is_derived` says that the candidate's UCR is one that this file would get."""
     if not result.earlier_subjects:
-        return Verdict.SAME if candidate.ucr == result.subject else Verdict.OTHER
+        return Likeness.SAME if candidate.ucr == result.subject else Likeness.OTHER
     # Anybody can lodge under a UCR of release 0.3.0, or with the same fingerprint.
     if candidate.status == REJECTED or not (candidate.is_own or candidate.ucr == result.subject):
-        return Verdict.OTHER
+        return Likeness.OTHER
     numbers = {candidate.number, candidate.content.get("original", {}).get("number")} - {"", None}
     if result.number and numbers:
-        return Verdict.SAME if result.number in numbers else Verdict.OTHER
+        return Likeness.SAME if result.number in numbers else Likeness.OTHER
     if candidate.is_named:
-        return Verdict.SAME
+        return Likeness.SAME
     # With one secret, a national file's UCR changes only with its identifiers or goods, sealed ones included.
     if not (is_derived or result.sheets or is_of_another_secret(candidate.ucr, secret)):
-        return Verdict.OTHER
+        return Likeness.OTHER
     verdict = _by_identifiers(result, candidate, is_derived=is_derived)
     # Sealed parties and vehicles may be others.
     is_hidden = not is_derived and COMMITMENTS in candidate.content
-    return Verdict.UNKNOWN if verdict is Verdict.SAME and (is_hidden or _is_guess(result, candidate)) else verdict
+    return Likeness.UNKNOWN if verdict is Likeness.SAME and (is_hidden or _is_guess(result, candidate)) else verdict
 
 
 def is_unverified(result: ImportResult, match: Candidate) -> bool:
@@ -237,7 +237,7 @@ def _numbers_in_text(sheet: Mapping[str, Any]) -> list[str]:
     return sorted(number for row in above for number in re.findall(r"[1-9]\d*", " ".join(row["cells"])))
 
 
-def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: bool) -> Verdict:
+def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: bool) -> Likeness:
     ours, lodged = result.payload["content"], candidate.content
     our_ids, their_ids = _identifiers(ours), _identifiers(lodged)
     has_documents = bool(our_ids.keys() - set(_TRANSPORT))
@@ -247,9 +247,9 @@ def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: b
     comparable = our_ids.keys() & (their_ids.keys() | sealed) & set(_TRANSPORT)
     may_be_other_truck = any(our_ids[kind] != their_ids.get(kind) for kind in comparable)
     if result.sheets and is_derived and model.INVOICE in our_ids and not is_headless and may_be_other_truck:
-        return Verdict.OTHER if candidate.status in (REFUSED, INVALIDATED) else Verdict.UNKNOWN
+        return Likeness.OTHER if candidate.status in (REFUSED, INVALIDATED) else Likeness.UNKNOWN
     if is_derived and has_documents and (candidate.is_amended or not (is_headless or their_ids.keys() & our_ids)):
-        return Verdict.SAME  # the UCR vouches for identifiers that are sealed, or were amended since
+        return Likeness.SAME  # the UCR vouches for identifiers that are sealed, or were amended since
     original = candidate.original() if is_headless or not has_documents else b""
     is_same_file = bool(original) and hashlib.sha256(original).digest() == result.file_sha256
     if original and is_headless:
@@ -258,27 +258,27 @@ def _by_identifiers(result: ImportResult, candidate: Candidate, *, is_derived: b
     differing = {kind for kind in shared if our_ids[kind].isdisjoint(their_ids[kind])}
     may_be_reloaded = result.sheets and model.INVOICE in shared and not _differ(ours, lodged, "consignor")
     if differing - set(_TRANSPORT if may_be_reloaded else ()):
-        return Verdict.UNKNOWN if candidate.is_amended and not is_headless else Verdict.OTHER
+        return Likeness.UNKNOWN if candidate.is_amended and not is_headless else Likeness.OTHER
     if is_same_file and not differing:
-        return Verdict.SAME
+        return Likeness.SAME
     if shared - set(_TRANSPORT):
         return _by_details(ours, lodged, is_alike=all(our_ids[kind] == their_ids[kind] for kind in shared))
     dates = _invoice_dates(ours).values()
     if is_headless and candidate.lodged_ms and any(_ms(each) > candidate.lodged_ms + _DAY_MS for each in dates):
-        return Verdict.OTHER  # this invoice did not exist yet
+        return Likeness.OTHER  # this invoice did not exist yet
     has_other_buyer = not has_documents and _differ(ours, lodged, "consignee")
     has_other_goods = "goods" in lodged and bool(_codes(ours)) and _codes(ours).isdisjoint(_codes(lodged))
-    return Verdict.OTHER if not is_derived and (has_other_buyer or has_other_goods) else Verdict.UNKNOWN
+    return Likeness.OTHER if not is_derived and (has_other_buyer or has_other_goods) else Likeness.UNKNOWN
 
 
-def _by_details(ours: Content, lodged: Content, *, is_alike: bool) -> Verdict:
+def _by_details(ours: Content, lodged: Content, *, is_alike: bool) -> Likeness:
     """Two lodgings share a document's number. It may also be a number that was used again, or another supplier's."""
     their_dates = _invoice_dates(lodged)
     dates = [(date, their_dates[number]) for number, date in _invoice_dates(ours).items() if number in their_dates]
     if any(our[:4] != their[:4] for our, their in dates):
-        return Verdict.OTHER
+        return Likeness.OTHER
     is_alike = is_alike and all(our == their for our, their in dates) and not _differ(ours, lodged, "consignor")
-    return Verdict.SAME if is_alike else Verdict.UNKNOWN
+    return Likeness.SAME if is_alike else Likeness.UNKNOWN
 
 
 def _identifiers(content: Content) -> dict[str, set[str]]:

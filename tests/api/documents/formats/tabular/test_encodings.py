@@ -5,7 +5,7 @@ import struct
 
 import pytest
 
-from comity._api.documents.formats.already_lodged import Candidate, Verdict, compare
+from comity._api.documents.formats.already_lodged import Candidate, Likeness, compare
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular import xls
@@ -72,7 +72,7 @@ def test_an_encoding_is_neither_saved_for_a_supplier_nor_taken_from_its_saved_ma
         imported(KAZAKH.encode("kz1048"), saved=of_0_13_0, parties={})
 
 
-@pytest.mark.parametrize(("order", "verdict"), [("5", Verdict.SAME), ("6", Verdict.UNKNOWN)])
+@pytest.mark.parametrize(("order", "verdict"), [("5", Likeness.SAME), ("6", Likeness.UNKNOWN)])
 def test_a_file_that_was_lodged_in_a_code_page_is_still_compared_with_its_copy_in_utf8(order, verdict):
     lodged_file = f"Заказ 5;;\n{KAZAKH}".encode("kz1048")
     lodged = imported(lodged_file, {"encoding": "kz1048"}, ucr_secret=b"secret")
