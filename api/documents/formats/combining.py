@@ -62,7 +62,7 @@ from comity._api.documents.formats.model import (
     plain,
 )
 from comity._api.documents.formats.names import are_other_goods, are_other_parties, number_key, plain_key
-from comity._api.documents.formats.questions import FIGURE_NAMES, Question, Reading
+from comity._api.documents.formats.questions import FIGURE_NAMES, Interpretation, Question
 from comity._api.documents.formats.report import Report, ValueDisposition
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages import Message, located
@@ -206,8 +206,8 @@ class _Join:
         self._list_report.discard([*overruled, *header], "the first file has another value")
         return [] if is_other_invoice and report.is_goods_list else conflicts
 
-    def _ask(self, message: Message, readings: list[Reading]) -> None:
-        unused = Reading(Message("sheet.leave_list_out"), {"lists.second": "none"})
+    def _ask(self, message: Message, readings: list[Interpretation]) -> None:
+        unused = Interpretation(Message("sheet.leave_list_out"), {"lists.second": "none"})
         self._list_report.ask(Question(message, self._place, [*readings, unused]))
 
     def _compare_headers(self, conflicts: list[Conflict]) -> bool:
@@ -232,7 +232,7 @@ class _Join:
         if not self._report.is_goods_list:
             conflicts.append(("documents", message))
             return False
-        self._ask(message, [Reading(Message("sheet.same_consignment"), {"lists.invoice": "same"})])
+        self._ask(message, [Interpretation(Message("sheet.same_consignment"), {"lists.invoice": "same"})])
         return True
 
     def _pairs(self) -> dict[int, int]:
@@ -315,14 +315,14 @@ class _Join:
             return
         rest = [self._ours[at] for at in self._unpaired(pairs)]
         products = [[self._theirs[at] for at in rows] for rows in unmatched_products(self._theirs, pairs)]
-        keep = Reading(Message("sheet.keep_unmatched"), {"lists.unmatched": "keep"})
+        keep = Interpretation(Message("sheet.keep_unmatched"), {"lists.unmatched": "keep"})
         choices = rest or self._ours
         labels = [each.label for each in self._ours]
         can_name = all(rows[0].label for rows in products) and all(labels.count(each.label) == 1 for each in choices)
         if 0 < len(products) <= _FEW_ITEMS and len(choices) <= 2 * _FEW_ITEMS and can_name:
             for rows in products:
                 readings = [
-                    Reading(Message("text.plain", text=_shown([each])), {f"same.{rows[0].label}": each.label})
+                    Interpretation(Message("text.plain", text=_shown([each])), {f"same.{rows[0].label}": each.label})
                     for each in choices
                 ]
                 self._ask(Message("sheet.ask_item", name=_shown(rows)), [*readings, keep])
@@ -333,11 +333,11 @@ class _Join:
         if self._may_be_part(pairs):
             value = _value([self._ours[at].item for at in set(pairs.values())])
             readings.insert(
-                0, Reading(self._with_values(Message("sheet.absent"), value), {"lists.unmatched": "absent"})
+                0, Interpretation(self._with_values(Message("sheet.absent"), value), {"lists.unmatched": "absent"})
             )
         if len(products) == len(rest):
             shown = (f"{_shown([our])} = {_shown(rows)}" for our, rows in zip(rest, products, strict=True))
-            readings.insert(0, Reading(Message("sheet.same_order", pairs=_some(list(shown))), {"order": "same"}))
+            readings.insert(0, Interpretation(Message("sheet.same_order", pairs=_some(list(shown))), {"order": "same"}))
         sides = [_some([_shown(rows) for rows in side]) for side in ([[each] for each in rest], products)]
         self._ask(Message("sheet.ask_order", first=sides[0], got=sides[1]), readings)
 
@@ -380,8 +380,8 @@ class _Join:
         if differing and may_ask and not self._answers.get("quantities"):
             second = self._with_values(Message("sheet.second_quantities"), total_of(values))
             readings = [
-                Reading(Message("sheet.first_quantities"), {"lists.quantities": "first"}),
-                Reading(second, {"lists.quantities": "second"}),
+                Interpretation(Message("sheet.first_quantities"), {"lists.quantities": "first"}),
+                Interpretation(second, {"lists.quantities": "second"}),
             ]
             self._ask(Message("sheet.ask_quantities", pairs=_some(differing)), readings)
         return conflicts

@@ -23,7 +23,7 @@ FIGURE_NAMES = {
 
 
 @dataclass(slots=True)
-class Reading:
+class Interpretation:
     """One way to read a doubtful column, unit or row."""
 
     label: Message
@@ -44,7 +44,7 @@ class Question:
 
     message: Message
     path: str
-    readings: list[Reading]
+    readings: list[Interpretation]
     doubts: list[Question] = field(default_factory=list)  # why a layout must be confirmed
 
     def as_dict(self) -> dict[str, Any]:

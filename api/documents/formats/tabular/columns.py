@@ -9,7 +9,7 @@ from decimal import Decimal
 from itertools import accumulate, islice
 
 from comity._api.documents.formats.errors import FormatError
-from comity._api.documents.formats.questions import Reading
+from comity._api.documents.formats.questions import Interpretation
 from comity._api.documents.formats.tabular import vocabulary as words
 from comity._api.documents.formats.tabular.grid import Kind, column_letters, column_number
 from comity._api.documents.formats.tabular.headings import MAX_COLUMNS, Table
@@ -417,10 +417,10 @@ def _package_counts(table: Table) -> dict[int, Decimal]:
     return {}
 
 
-def readings_per_unit(table: Table, names: Sequence[str]) -> list[Reading]:
+def readings_per_unit(table: Table, names: Sequence[str]) -> list[Interpretation]:
     """Return the readings that these figures are for the line, or for one of the packages or pieces that it counts."""
     factors = {NOT_READ: Message("sheet.per_line")}
     factors |= {"packages": Message("sheet.per_package")} if table.packages else {}
     if "quantity" in table.columns and "quantity" not in names:
         factors["quantity"] = Message("sheet.per_piece")
-    return [Reading(label, {f"multiply.{name}": factor for name in names}) for factor, label in factors.items()]
+    return [Interpretation(label, {f"multiply.{name}": factor for name in names}) for factor, label in factors.items()]

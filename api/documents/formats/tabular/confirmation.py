@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from decimal import Decimal
 from typing import Any
 
-from comity._api.documents.formats.questions import Question, Reading, with_answers
+from comity._api.documents.formats.questions import Interpretation, Question, with_answers
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular.headings import Table
 from comity._api.documents.formats.tabular.mapping import MASSES, NOT_READ, SUMMED, answers_of, digest, name_key, scoped
@@ -93,7 +93,9 @@ def _outdated_answers(used: Values, earlier: Values, now: Values) -> Iterator[Qu
         topic = "scale" if text.isdigit() else key
         if is_far or earlier.get(topic, "") != now.get(topic, ""):
             named = now.get(key, "").split() if key in ("currency", "amounts", "quantities") else []
-            readings = [Reading(Message("text.plain", text=each), {key: each}) for each in named if each.isalnum()]
+            readings = [
+                Interpretation(Message("text.plain", text=each), {key: each}) for each in named if each.isalnum()
+            ]
             yield Question(Message("sheet.answer_outdated", answer=f"{key} = {text}"), "", readings)
     if set(earlier.get("totals", "").split()) - set(now.get("totals", "").split()):
         yield Question(Message("sheet.total_gone"), "", [])
@@ -108,5 +110,5 @@ def ask_to_confirm(report: Report) -> None:
         # Many doubts of one kind must not hide the only one of another.
         firsts = {each.message.code: each for each in reversed(doubts)}
         listed = sorted(doubts, key=lambda each: firsts[each.message.code] is not each)[:_LISTED_DOUBTS]
-        readings = [Reading(Message("sheet.is_right"), {"confirm": "yes"})]
+        readings = [Interpretation(Message("sheet.is_right"), {"confirm": "yes"})]
         report.ask(Question(Message("sheet.confirm", why=why), "", readings, listed))

@@ -14,7 +14,7 @@ from contextlib import suppress
 from itertools import pairwise
 
 from comity._api.documents.formats.model import INVOICE, Declaration, Document, Vehicle
-from comity._api.documents.formats.questions import Reading
+from comity._api.documents.formats.questions import Interpretation
 from comity._api.documents.formats.tabular.grid import Cell, Sheet, column_number
 from comity._api.documents.formats.tabular.headings import HeaderValue, Table
 from comity._api.documents.formats.tabular.mapping import NOT_READ, digest, name_key
@@ -223,7 +223,9 @@ def propose_cells(table: Table, given_fields: Collection[str] = ()) -> None:
             table.facts.append(digest(fact, 10))
         elif rivals or cell in odd or _NO_VALUE.search(text):
             choices = {address: text or "-"} | {each.address: values[each] for each in rivals}
-            readings = [Reading(Message("text.located", place=at, text=own), {key: at}) for at, own in choices.items()]
+            readings = [
+                Interpretation(Message("text.located", place=at, text=own), {key: at}) for at, own in choices.items()
+            ]
             why = Message("sheet.check_cell", name=FIELD_NAMES[field], text=f"{text!r:.60}")
             table.doubt(why, cell.value.path if cell else "", readings, fact)
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from itertools import pairwise
 
-from comity._api.documents.formats.questions import Question, Reading
+from comity._api.documents.formats.questions import Interpretation, Question
 from comity._api.documents.formats.tabular import vocabulary as words
 from comity._api.documents.formats.tabular.grid import Cell, Sheet, column_letters
 from comity._api.documents.formats.tabular.layout import Layout
@@ -127,11 +127,16 @@ class Table:
         row = row or min(self.layout.heading_rows or self.body or [1])
         return self.sheet.place(row, column or min(self.sheet.rows.get(row, [1])))
 
-    def ask(self, message: Message, column: int, readings: list[Reading]) -> None:
+    def ask(self, message: Message, column: int, readings: list[Interpretation]) -> None:
         self.sheet.report.ask(Question(message, self.place(0, column), readings))
 
     def doubt(
-        self, why: Message, at: str = "", readings: Sequence[Reading] = (), fact: str = "", only_if_new: bool = False
+        self,
+        why: Message,
+        at: str = "",
+        readings: Sequence[Interpretation] = (),
+        fact: str = "",
+        only_if_new: bool = False,
     ) -> None:
         self.doubts.append(Doubt(Question(why, at, list(readings)), fact and digest(fact, 10), only_if_new))
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 
-from comity._api.documents.formats.questions import Reading
+from comity._api.documents.formats.questions import Interpretation
 from comity._api.documents.formats.tabular.grid import column_letters
 from comity._api.documents.formats.tabular.header import BOX_NUMBER, CONSIGNEE, CONSIGNOR, FIELD_NAMES, is_only_label
 from comity._api.documents.formats.tabular.headings import Table
@@ -48,11 +48,11 @@ def _looks_like_label(text: str) -> bool:
     return text.endswith((":", "：")) or bool(_NAME_LABEL.fullmatch(BOX_NUMBER.sub("", text)))
 
 
-def _other_description(table: Table, line: Line) -> list[Reading]:
+def _other_description(table: Table, line: Line) -> list[Interpretation]:
     """Offer the next cell of the row, if it has words."""
     cells = table.sheet.rows[line.row.number]
     column = min((at for at in cells if at > max(table.columns["description"])), default=None)
     if column is None or not any(map(str.isalpha, cells[column].text)):
         return []
     label = Message("text.located", place=cells[column].address, text=cells[column].text[:60])
-    return [Reading(label, {"columns.description": column_letters(column)})]
+    return [Interpretation(label, {"columns.description": column_letters(column)})]

@@ -11,7 +11,7 @@ from typing import Any
 
 from comity._api.documents.formats.control_totals import figure_text
 from comity._api.documents.formats.model import Money, Quantity
-from comity._api.documents.formats.questions import Question, Reading
+from comity._api.documents.formats.questions import Interpretation, Question
 from comity._api.documents.formats.tabular import vocabulary as words
 from comity._api.documents.formats.tabular.grid import Cell, Kind
 from comity._api.documents.formats.tabular.header import read_header
@@ -213,7 +213,9 @@ class TableReader:
 
     def _offer(self, setting: str, cell: Cell, question: Message, choices: Sequence[str] = ()) -> None:
         """Offer the usual answers to a problem that one setting of the mapping solves."""
-        readings = [Reading(Message("text.plain", text=each), {setting: each}) for each in choices or _CHOICES[setting]]
+        readings = [
+            Interpretation(Message("text.plain", text=each), {setting: each}) for each in choices or _CHOICES[setting]
+        ]
         if all(each.readings != readings for each in self._report.questions):
             self._report.offer(Question(question, cell.value.path, readings))
 

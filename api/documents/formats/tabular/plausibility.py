@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from decimal import Decimal
 
 from comity._api.documents.formats.control_totals import figure_text
-from comity._api.documents.formats.questions import Reading
+from comity._api.documents.formats.questions import Interpretation
 from comity._api.documents.formats.tabular import vocabulary as words
 from comity._api.documents.formats.tabular.headings import Table
 from comity._api.documents.formats.tabular.listing import Line
@@ -36,12 +36,12 @@ def check_masses(table: Table, lines: Sequence[Line], mapping: ColumnMapping, ve
     column = table.columns[name][0]
     if table.tare and name == "gross_mass" and not mapping.tare and _is_vehicle_tare(table, lines):
         readings = [
-            Reading(Message("sheet.tare_of_vehicle"), {"tare": "vehicle"}),
-            Reading(Message("sheet.tare_of_packaging"), {"tare": "packaging"}),
+            Interpretation(Message("sheet.tare_of_vehicle"), {"tare": "vehicle"}),
+            Interpretation(Message("sheet.tare_of_packaging"), {"tare": "packaging"}),
         ]
         table.ask(Message("sheet.ask_tare", column=table.label(table.tare)), table.tare, readings)
     elif not mapping.masses and (why := next(_impossible(table, lines, name, vehicles), None)):
-        readings = [Reading(label, {"masses": unit}) for unit, label in _UNITS.items()]
+        readings = [Interpretation(label, {"masses": unit}) for unit, label in _UNITS.items()]
         table.ask(Message("sheet.ask_mass", column=table.label(column), why=why), column, readings)
 
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from itertools import pairwise
 
-from comity._api.documents.formats.questions import Reading
+from comity._api.documents.formats.questions import Interpretation
 from comity._api.documents.formats.tabular import vocabulary as words
 from comity._api.documents.formats.tabular.grid import Cell
 from comity._api.documents.formats.tabular.header import labelled_columns
@@ -138,8 +138,11 @@ def _doubt_row(table: Table, row: Row, other: Role, fact: str = "", only_if_new:
     table.doubt(why, table.place(row.number), readings, fact, only_if_new)
 
 
-def row_readings(table: Table, row: int, *roles: Role) -> list[Reading]:
-    return [Reading(ROLE_NAMES[each], {f"rows.{table.row_position(row)}": each.value}) for each in dict.fromkeys(roles)]
+def row_readings(table: Table, row: int, *roles: Role) -> list[Interpretation]:
+    return [
+        Interpretation(ROLE_NAMES[each], {f"rows.{table.row_position(row)}": each.value})
+        for each in dict.fromkeys(roles)
+    ]
 
 
 def _recalled(table: Table, rows: list[Row], stated: Mapping[int, Role]) -> Iterator[tuple[int, Role]]:
@@ -527,8 +530,10 @@ def _of_other_consignments(table: Table, rows: list[Row], mapping: ColumnMapping
         if (chosen := lookup_key(mapping.consignment)) in map(lookup_key, names):
             others = (row for row in rows if row.figures and lookup_key(owners.get(row.number, "")) != chosen)
             return {row.number: Role.SKIP for row in others}
-        readings = [Reading(Message("sheet.only_rows_of", name=each), {"consignment": each}) for each in names[:20]]
-        readings.append(Reading(Message("sheet.one_consignment"), {"consignment": "all"}))
+        readings = [
+            Interpretation(Message("sheet.only_rows_of", name=each), {"consignment": each}) for each in names[:20]
+        ]
+        readings.append(Interpretation(Message("sheet.one_consignment"), {"consignment": "all"}))
         table.ask(Message("sheet.ask_consignment", column=table.label(column), count=len(names)), column, readings)
         break
     return {}

@@ -7,7 +7,7 @@ from typing import Any
 from comity._api.documents.formats.combining import append_list, combine
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.model import MAX_ITEMS, Declaration, Item
-from comity._api.documents.formats.questions import Question, Reading
+from comity._api.documents.formats.questions import Interpretation, Question
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular.header import apply_header
 from comity._api.documents.formats.tabular.headings import Table
@@ -60,9 +60,9 @@ def join_sheets(
 
 def alike_sheets(tables: list[Table]) -> Question:
     names = [table.sheet.name for table in tables]
-    readings = [Reading(Message("sheet.only_rows_of", name=name), {"sheet": name}) for name in names]
-    readings += [Reading(Message("sheet.same_goods"), {"sheets": "same"})]
-    readings += [Reading(Message("sheet.more_goods"), {"sheets": "more"})]
+    readings = [Interpretation(Message("sheet.only_rows_of", name=name), {"sheet": name}) for name in names]
+    readings += [Interpretation(Message("sheet.same_goods"), {"sheets": "same"})]
+    readings += [Interpretation(Message("sheet.more_goods"), {"sheets": "more"})]
     return Question(Message("sheet.ask_sheets", names=", ".join(map(repr, names))), "", readings)
 
 
