@@ -400,7 +400,7 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         """
         from comity._api.client.sdk import lodging  # the importers are slow to load, and a truck never needs them
 
-        consignment = lodging.Consignment(
+        consignment = lodging.LodgingArguments(
             source, out, ucr, partner, carrier, overrides or {}, answers or {}, goods, attach, amend, correct, version
         )
         return await self._with_client(partial(lodging.lodge, self, consignment), self._delivery.deadline_s())

@@ -81,7 +81,7 @@ _POLL_S = 0.2
 
 
 @dataclass(frozen=True)
-class Consignment:
+class LodgingArguments:
     """The arguments of a connection's `lodge`."""
 
     source: Mapping[str, Any] | FileName
@@ -133,7 +133,7 @@ class _Connection(Protocol):
     def _send(self, signed: Statement, deadline_s: float, *, is_own: bool) -> Any: ...
 
 
-def lodge(connection: _Connection, consignment: Consignment, client: Any) -> Result[Any]:
+def lodge(connection: _Connection, consignment: LodgingArguments, client: Any) -> Result[Any]:
     """Record the consignment once, and save its proof. `client` is a `ClientAdapter`."""
     result = _Lodging(connection, consignment, client).record_once()
     try:
@@ -146,10 +146,10 @@ def lodge(connection: _Connection, consignment: Consignment, client: Any) -> Res
 class _Lodging:
     """One call of `lodge`, with its source read and checked."""
 
-    def __init__(self, connection: _Connection, consignment: Consignment, client: Any) -> None:
+    def __init__(self, connection: _Connection, consignment: LodgingArguments, client: Any) -> None:
         self._connection = connection
         self._identity = connection._identity
-        self._consignment = consignment
+        self._arguments = consignment
         self._out = Path(consignment.out)
         self._adapter: ClientAdapter = client
         self._client: Client = client
@@ -187,7 +187,7 @@ class _Lodging:
                     self._adapter.call(partial(self._discard, statement))
         for warning in repetition.warnings:
             warn(warning)
-        if self._consignment.attach and result.kind == LODGE:
+        if self._arguments.attach and result.kind == LODGE:
             warn(f"{result.subject} is already lodged; the files of `attach` were neither sent nor compared")
         return self._send(repetition.statement, is_own=False)
 
@@ -217,18 +217,18 @@ class _Lodging:
             return None if record is None else repeated_lodging(self._client, self._out, result, record)
         if record is None:
             raise Misuse(f"{result.subject} is not lodged, or {self._identity.participant} may not see it")
-        if self._consignment.carrier not in (None, record["carrier"]):
+        if self._arguments.carrier not in (None, record["carrier"]):
             raise Misuse("carrier: a new version cannot change it: call declaration(ucr).name_carrier")
-        if self._consignment.partner not in (None, record["partner"]):
+        if self._arguments.partner not in (None, record["partner"]):
             raise Misuse(f"partner: expected {record['partner']}, because a new version cannot change it")
         files = readable_hashes(self._documents)
-        if self._consignment.version is not None:
-            return repeated_correction(self._client, self._out, result, files, record, self._consignment.version)
+        if self._arguments.version is not None:
+            return repeated_correction(self._client, self._out, result, files, record, self._arguments.version)
         return repeated_amendment(self._client, self._out, result, files, record)
 
     def _sealed(self, result: ImportResult, record: Record | None) -> Statement:
         """Seal and sign the content, save its openings, and upload its files."""
-        consignment = self._consignment
+        consignment = self._arguments
         if record is not None and consignment.version is not None:
             result = as_correction(result, record, consignment.version)
         prepared = prepare(result.draft, record)
@@ -267,7 +267,7 @@ def _documents(name: str, paths: Sequence[FileName]) -> list[Document]:
 
 
 def _options(
-    consignment: Consignment, goods: Sequence[Document], home: str, countries: dict[str, str]
+    consignment: LodgingArguments, goods: Sequence[Document], home: str, countries: dict[str, str]
 ) -> ImportOptions:
     try:
         answers = with_answers({}, consignment.answers)

@@ -39,7 +39,7 @@ _SHORT_NAMES: Final = {"eaeu-r055": "R.055", "cn-decmessage": "DecMessage"}
 
 
 @dataclass(slots=True)
-class _Consignment:
+class _NationalDeclaration:
     """One national declaration in a run. `report` is its entry in report.json."""
 
     declared: Declaration
@@ -59,7 +59,9 @@ class NationalDeclarations:
         self._running = running
         self._stage = stage
         self._consignments = [
-            _Consignment(each, each.national, run.scenario.partner(each.home).name, run.places.root / "national")
+            _NationalDeclaration(
+                each, each.national, run.scenario.partner(each.home).name, run.places.root / "national"
+            )
             for each in run.scenario.declarations.values()
             if each.national is not None
         ]
@@ -95,7 +97,7 @@ class NationalDeclarations:
             step.detail = self._listed("{import_number} by {released_by}") + "; figures agree at both gateways"
             step.summary = f"Released, figures agree: {self._listed('{partner} by {released_by}')}"
 
-    async def _for_each(self, action: Callable[[_Consignment], Coroutine[Any, Any, None]]) -> None:
+    async def _for_each(self, action: Callable[[_NationalDeclaration], Coroutine[Any, Any, None]]) -> None:
         # All must end before a failure is raised, or a command would outlive the network.
         for outcome in await asyncio.gather(*map(action, self._consignments), return_exceptions=True):
             if outcome is not None:
@@ -129,7 +131,7 @@ class NationalDeclarations:
         self._run.records.deliveries[delivery.statement.id] = delivery
         self._run.records.final += 1
 
-    async def _lodge(self, consignment: _Consignment) -> None:
+    async def _lodge(self, consignment: _NationalDeclaration) -> None:
         declared, files, home = consignment.declared, consignment.files, consignment.declared.home
         consignment.folder.mkdir(parents=True)
         command: list[str | Path] = ["import", shutil.copy(files.file, consignment.folder)]
@@ -178,7 +180,7 @@ class NationalDeclarations:
         stories = (_after_lodging(each) if each.subject in derived.values() else each for each in script.declarations)
         run.script = self._stage.script = replace(script, declarations=tuple(stories))
 
-    async def _open_documents(self, consignment: _Consignment) -> None:
+    async def _open_documents(self, consignment: _NationalDeclaration) -> None:
         ucr, files, partner = consignment.ucr, consignment.files, consignment.partner
         officer = self._running.readers[partner]
         hashes = [each["sha256"] for each in await officer.documents(ucr) if each["kind"] == "document"]
@@ -213,7 +215,7 @@ class NationalDeclarations:
         finally:
             await client.close()
 
-    async def _draft(self, consignment: _Consignment) -> None:
+    async def _draft(self, consignment: _NationalDeclaration) -> None:
         ucr, partner = consignment.ucr, self._run.scenario.authority(consignment.partner)
         name = next(each.name for each in registry.formats().values() if each.country == partner.country and each.write)
         path = consignment.folder / f"draft-{name}.xml"
@@ -233,7 +235,7 @@ class NationalDeclarations:
         (consignment.folder / "still-to-supply.txt").write_text(missing, encoding="utf-8")
         consignment.report |= {"draft": self._kept(path), "draft_format": name, "missing": len(written["missing"])}
 
-    async def _release(self, consignment: _Consignment) -> None:
+    async def _release(self, consignment: _NationalDeclaration) -> None:
         ucr, files, partner = consignment.ucr, consignment.files, self._run.scenario.authority(consignment.partner)
         number, gateway = consignment.declared.numbers[partner.name], ("--gateway", self._running.url(partner.name))
         filled = self._run.places.work / consignment.folder.name / "import.xml"
@@ -254,7 +256,7 @@ class NationalDeclarations:
         consignment.report |= {"import_number": number, "released_by": "its receipt" if receipts else "an officer"}
 
 
-def _check_content(consignment: _Consignment) -> None:
+def _check_content(consignment: _NationalDeclaration) -> None:
     declared, content = consignment.declared, consignment.content
     stated = {
         "consignor": declared.consignor,

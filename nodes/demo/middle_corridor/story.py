@@ -38,7 +38,7 @@ _CONTENT: Final = {
 
 
 @dataclass(slots=True)
-class Consignment:
+class TransitLoad:
     """`name` is that of its files, and `leaving_g` what is on its truck when it leaves Kazakhstan."""
 
     name: str
@@ -64,8 +64,8 @@ def trust_file(run: DemoRun, ledger: str) -> Path:
 async def tell(run: DemoRun, east: Border, west: Border) -> None:
     """Play the whole scenario, and save what is verified offline afterwards."""
     whole, short = both = (
-        Consignment("whole", 1, "KZ/777ABC18", LOADED_G),
-        Consignment("short", 2, "KZ/555DEF18", 12 * TONNE_G),
+        TransitLoad("whole", 1, "KZ/777ABC18", LOADED_G),
+        TransitLoad("short", 2, "KZ/555DEF18", 12 * TONNE_G),
     )
     run.places.papers.mkdir()
     with run.steps.step("enter", "Two consignments are declared in China, and enter Kazakhstan") as step:
@@ -91,7 +91,7 @@ async def tell(run: DemoRun, east: Border, west: Border) -> None:
         step.summary = step.detail = "An officer answered the difference, and both trucks crossed to Azerbaijan"
 
 
-async def _enter(run: DemoRun, east: Border, consignment: Consignment) -> None:
+async def _enter(run: DemoRun, east: Border, consignment: TransitLoad) -> None:
     ucr, sides = f"CN-APPLES-{consignment.serial}", (east.home, east.partner)
     keys = {side.name: EnvelopePrivateKey.from_pem(side.key("envelope").read_bytes()).public for side in sides}
     sealed = seal_content(ucr, _CONTENT, default_sealed_fields(_CONTENT), keys)
@@ -107,7 +107,7 @@ async def _enter(run: DemoRun, east: Border, consignment: Consignment) -> None:
     consignment.file(run, "-1.crossing").write_bytes(certificate)
 
 
-async def _declare_onward(run: DemoRun, west: Border, consignment: Consignment) -> None:
+async def _declare_onward(run: DemoRun, west: Border, consignment: TransitLoad) -> None:
     ended = await west.command(
         west.declarant,
         *("import", str(consignment.file(run, "-1.crossing")), "--json", "--carrier", west.carrier),
@@ -122,7 +122,7 @@ async def _declare_onward(run: DemoRun, west: Border, consignment: Consignment) 
     await west.release(consignment.onward_ucr, consignment.serial)
 
 
-async def _check_queues(west: Border, whole: Consignment, short: Consignment) -> Mapping[str, Any]:
+async def _check_queues(west: Border, whole: TransitLoad, short: TransitLoad) -> Mapping[str, Any]:
     """Both sides' officers get the loss, and nothing else. Return the entry of the home side's queue."""
 
     def is_the_loss(page: Mapping[str, Any]) -> bool:
@@ -141,7 +141,7 @@ async def _check_queues(west: Border, whole: Consignment, short: Consignment) ->
     return dict(page["declarations"][0])
 
 
-async def _forward(east: Border, consignment: Consignment) -> None:
+async def _forward(east: Border, consignment: TransitLoad) -> None:
     """End the first leg: customs send the truck on under the onward declaration, with its seal intact."""
     seals = [{"id": consignment.seal, "state": "intact"}]
     onward = {"country": "KZ", "number": consignment.onward_ucr}
@@ -149,7 +149,7 @@ async def _forward(east: Border, consignment: Consignment) -> None:
     await east.say(east.far_officer, "escort.forward", consignment.mrn, {"seals": seals, "onward": onward})
 
 
-async def _leave(run: DemoRun, east: Border, west: Border, consignment: Consignment) -> None:
+async def _leave(run: DemoRun, east: Border, west: Border, consignment: TransitLoad) -> None:
     mrn = consignment.onward_mrn
     reading = await west.cross(mrn, consignment.seal, consignment.leaving_g)
     await west.say(west.far_gate, "escort.arrive", mrn)
