@@ -25,12 +25,12 @@ MAX_SHOWN_IN_HTML = 100
 _REPORTED_DIFFERENCE = re.compile(r"\S+ differs (?:from .+ )?by (-?[0-9]{1,18}) g")
 
 
-def _say(language: str, name: str, /, **params: object) -> str:
+def _text(language: str, name: str, /, **params: object) -> str:
     return render(language, f"audit_report.attention.{name}", params)
 
 
 def heading(language: str, attention: Attention, category: Category) -> str:
-    return _say(language, f"count.{category}", count=attention.counts[category])
+    return _text(language, f"count.{category}", count=attention.counts[category])
 
 
 def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
@@ -41,26 +41,26 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
     elif notice.category is Category.UNWITNESSED:
         parts = [word(language, "remark", notice.what)]
     else:
-        parts = [_say(language, f"what.{notice.what}")]
+        parts = [_text(language, f"what.{notice.what}")]
     if notice.about:
         parts[0] += f" ({notice.about})"
     if notice.what in AWAITING_RESULT:
         is_open = lifted_by_entry is None
-        parts.append(_say(language, "still_open") if is_open else _say(language, "settled", entry=lifted_by_entry))
+        parts.append(_text(language, "still_open") if is_open else _text(language, "settled", entry=lifted_by_entry))
     elif lifted_by_entry is not None:
-        parts.append(_say(language, "lifted", entry=lifted_by_entry))
+        parts.append(_text(language, "lifted", entry=lifted_by_entry))
     if notice.goods_g is not None:
         amount = mass(notice.goods_g, language).replace("\u00a0", " ")
         if notice.category in (Category.CORRECTIONS, Category.WEATHER):
-            parts.append(_say(language, "difference", mass=amount if notice.goods_g < 0 else f"+{amount}"))
+            parts.append(_text(language, "difference", mass=amount if notice.goods_g < 0 else f"+{amount}"))
         else:
-            parts.append(_say(language, "mass", mass=amount))
+            parts.append(_text(language, "mass", mass=amount))
     if notice.lifts_breaches:
-        parts.append(_say(language, "lifts"))
+        parts.append(_text(language, "lifts"))
     if notice.signers:
-        parts.append(_say(language, "signers", names=notice.signers))
+        parts.append(_text(language, "signers", names=notice.signers))
     if notice.reason:
-        parts.append(_say(language, "reason", reason=notice.reason))
+        parts.append(_text(language, "reason", reason=notice.reason))
     return "; ".join(parts)
 
 
@@ -74,7 +74,7 @@ def place_name(language: str, place: str) -> str:
 
 def masses(language: str, masses_g: Mapping[str, int]) -> str:
     return ", ".join(
-        _say(language, "tonnes", place=place_name(language, place), tonnes=signed_tonnes(mass_g))
+        _text(language, "tonnes", place=place_name(language, place), tonnes=signed_tonnes(mass_g))
         for place, mass_g in masses_g.items()
     )
 
@@ -104,22 +104,22 @@ def _fact(language: str, remark: Remark) -> str:
     if remark.topic != "finding" or alarm_source(remark.value, remark.seen):
         return remark_text(remark, language)
     if remark.value == "mass" and isinstance(remark.expected, int) and isinstance(remark.seen, int):
-        text = _say(language, "weighed", seen=mass(remark.seen, language), expected=mass(remark.expected, language))
+        text = _text(language, "weighed", seen=mass(remark.seen, language), expected=mass(remark.expected, language))
     elif remark.value == "reported" and isinstance(remark.seen, str):
         mass_g = _reported_difference_g(remark.seen)
-        text = f"“{remark.seen}”" if mass_g is None else _say(language, "difference", mass=mass(mass_g, language))
+        text = f"“{remark.seen}”" if mass_g is None else _text(language, "difference", mass=mass(mass_g, language))
     else:
         text = remark_text(replace(remark, answer=""), language)
     return text if remark.answer in ("", "confirmed") else f"{text} ({word(language, 'verdict', remark.answer)})"
 
 
 def _movement_lines(review: Review) -> Iterator[str]:
-    yield f"    {_say('en', 'movements', count=review.count)}"
+    yield f"    {_text('en', 'movements', count=review.count)}"
     for each in review.worst[:MAX_SHOWN_IN_TEXT]:
         yield f"      {each.mrn}, {each.vehicle}: {masses('en', each.masses_g) or 'no goods'}"
         yield from (f"        - {remark_text(remark)}".replace("\u00a0", " ") for remark in each.remarks)
     if review.count > MAX_SHOWN_IN_TEXT:
-        yield f"      {_say('en', 'more_movements', count=review.count - MAX_SHOWN_IN_TEXT)}"
+        yield f"      {_text('en', 'more_movements', count=review.count - MAX_SHOWN_IN_TEXT)}"
 
 
 def text_lines(attention: Attention, audited_before: int, review: Review | None = None) -> Iterator[str]:
@@ -129,9 +129,9 @@ def text_lines(attention: Attention, audited_before: int, review: Review | None 
         counts = ", ".join(f"{verdict.replace('_', ' ')} {count}" for verdict, count in review.verdicts.items())
         yield f"  movements in order: {counts}"
     if review and review.awaiting_second_source:
-        yield f"    {_say('en', 'unconfirmed')}: {len(review.awaiting_second_source)}"
+        yield f"    {_text('en', 'unconfirmed')}: {len(review.awaiting_second_source)}"
     if review and review.recalled:
-        yield f"    {_say('en', 'recalled')}: {len(review.recalled)}"
+        yield f"    {_text('en', 'recalled')}: {len(review.recalled)}"
     if not attention.has_trouble and not (review and review.count):
         yield "  needs attention: no breach, ruling, withdrawal or replaced key, and no adverse fact or correction"
     else:
@@ -139,11 +139,11 @@ def text_lines(attention: Attention, audited_before: int, review: Review | None 
     if review and review.count:
         yield from map(escape_controls, _movement_lines(review))
     if audited_before and (any(attention.counts.values()) or (review and review.count)):
-        yield f"    {_say('en', 'since', entry=audited_before)}"
+        yield f"    {_text('en', 'since', entry=audited_before)}"
     for category in filter(attention.counts.get, Category):
         yield f"    {heading('en', attention, category)}"
         for notice, lifted_by_entry in islice(attention.listed(category), MAX_SHOWN_IN_TEXT):
             place = f"entry {notice.entry}, {time_text(notice.time_ms // 1000, SHORT)}, {notice.subject}"
             yield escape_controls(f"      {place}: {describe('en', notice, lifted_by_entry)}")
         if attention.counts[category] > MAX_SHOWN_IN_TEXT:
-            yield f"      {_say('en', 'more', count=attention.counts[category] - MAX_SHOWN_IN_TEXT)}"
+            yield f"      {_text('en', 'more', count=attention.counts[category] - MAX_SHOWN_IN_TEXT)}"

@@ -83,7 +83,7 @@ class Coverage(NamedTuple):
     def sentence(self, language: str = "en") -> str:
         from comity._api.messages import render
 
-        def say(name: str, **params: object) -> str:
+        def text_of(name: str, **params: object) -> str:
             return render(language, f"audit_report.coverage.{name}", params)
 
         def when(at_ms: int) -> str:
@@ -91,11 +91,11 @@ class Coverage(NamedTuple):
 
         end = when(self.covered_until_ms)
         if self.from_ms is None and self.until_ms is None:
-            return say("reach", end=end)
-        first = say("start") if self.from_ms is None else when(self.from_ms)
-        asked = say("asked", first=first, last=say("end") if self.until_ms is None else when(self.until_ms))
-        covered = say("nothing", end=end) if self.is_empty else say("reach", end=end)
-        return f"{asked} {covered}" if self.is_complete else f"{say('incomplete')} {asked} {covered}"
+            return text_of("reach", end=end)
+        first = text_of("start") if self.from_ms is None else when(self.from_ms)
+        asked = text_of("asked", first=first, last=text_of("end") if self.until_ms is None else when(self.until_ms))
+        covered = text_of("nothing", end=end) if self.is_empty else text_of("reach", end=end)
+        return f"{asked} {covered}" if self.is_complete else f"{text_of('incomplete')} {asked} {covered}"
 
     def require(self, allow_partial: bool = False) -> None:
         """Exit if a past period is not covered."""

@@ -167,22 +167,22 @@ def scope_sentences(report: AuditReport, language: str) -> Iterator[str]:
     from comity._api.messages import render
     from comity._ledger.time_format import SHORT, time_text
 
-    def say(name: str, **params: object) -> str:
+    def text_of(name: str, **params: object) -> str:
         return render(language, f"audit_report.period.{name}", params)
 
     for each in report.joined:
-        yield say("joined", first=each.first, last=each.end - 1, program=each.program)
+        yield text_of("joined", first=each.first, last=each.end - 1, program=each.program)
     period = report.period
     if period is None:
         return
     if (state := period.assumed) is not None:
         time = time_text(state.time_ms // 1000, SHORT)
-        yield say("assumed", count=period.first, height=state.height, time=time, root=state.state_root.hex())
+        yield text_of("assumed", count=period.first, height=state.height, time=time, root=state.state_root.hex())
     if period.blocks:
         time = time_text(period.last_time_ms // 1000, SHORT)
         counts = {"statements": period.statements, "blocks": period.blocks}
-        yield say("executed", first=period.first, last=period.end - 1, time=time, **counts)
+        yield text_of("executed", first=period.first, last=period.end - 1, time=time, **counts)
     if period.end < report.size:
-        yield say("later", first=period.end)
+        yield text_of("later", first=period.end)
     if period.left_checks:
-        yield say("left", checks=", ".join(map(str, period.left_checks)))
+        yield text_of("left", checks=", ".join(map(str, period.left_checks)))

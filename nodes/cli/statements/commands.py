@@ -92,7 +92,7 @@ def _state_of(contract: str, record: Mapping[str, Any]) -> str | None:
     return str(record["status"] if recognition == "none" else f"{record['status']}, recognition: {recognition}")
 
 
-def _say_what_is_possible(session: Session, contract: str, subject: str) -> None:
+def _print_what_is_possible(session: Session, contract: str, subject: str) -> None:
     """After a step that the record's state does not allow, name the commands that it does allow."""
     from comity._api.client.http import ClientError
 
@@ -128,7 +128,7 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any]) -
         receipt = session.sign(kind, subject, payload)
     except ProblemError as error:
         if str(getattr(error, "outcome", "")).endswith("transition_not_allowed"):
-            _say_what_is_possible(session, contract, subject)
+            _print_what_is_possible(session, contract, subject)
         raise
     record = _record_after(session, contract, subject)
     if warning := closed_reading_warning(kind, payload, record.get("phase")):

@@ -50,61 +50,65 @@ def prepare_comparison(key_paths: Sequence[Path], attachments: Sequence[Path]) -
 
 
 def annex_page(values: ValueComparison, origin: str, coverage: Coverage, language: str) -> bytes:
-    say = Texts(language)
-    page, body = markup.new_page(say, say("annex"), f"{origin} · {coverage.sentence(language)}")
-    add_text(body, "p", say("annex.confidential"), kind="verdict bad")
-    add_text(body, "p", say("annex.about", lower=LOWER_PERCENT, higher=HIGHER_PERCENT))
+    texts = Texts(language)
+    page, body = markup.new_page(texts, texts("annex"), f"{origin} · {coverage.sentence(language)}")
+    add_text(body, "p", texts("annex.confidential"), kind="verdict bad")
+    add_text(body, "p", texts("annex.about", lower=LOWER_PERCENT, higher=HIGHER_PERCENT))
     gaps = values.by_declaration()
-    uncompared = {say(f"uncompared.{reason}"): values.not_compared[reason] for reason in REASONS}
-    counts = {say("annex.compared"): values.compared, say("annex.listed"): len(gaps) + len(values.repeated())}
+    uncompared = {texts(f"uncompared.{reason}"): values.not_compared[reason] for reason in REASONS}
+    counts = {texts("annex.compared"): values.compared, texts("annex.listed"): len(gaps) + len(values.repeated())}
     counts |= {label: len(ucrs) for label, ucrs in uncompared.items()}
-    add_table(body, (), [[(label, ""), (say.number(count), "number")] for label, count in counts.items()])
+    add_table(body, (), [[(label, ""), (texts.number(count), "number")] for label, count in counts.items()])
     shortfalls = Counter[str]()
     for gap in gaps:
         shortfalls[gap.currency] += max(0, -gap.difference)
     for currency, amount in (+shortfalls).items():
-        add_text(body, "h3", say("annex.shortfall", amount=_money(say, {currency: amount})))
+        add_text(body, "h3", texts("annex.shortfall", amount=_money(texts, {currency: amount})))
     for label, ucrs in uncompared.items():
-        markup.add_subjects(body, say, label, ucrs)
-    rows = [[(say.heading(gap.subject), ""), *_amounts(say, gap)] for gap in values.by_goods()]
-    add_table(add_section(body, "goods", say("annex.by_goods")), (say("tariff_heading"), *_amount_titles(say)), rows)
-    _add_gaps(add_section(body, "gaps", say("annex.by_declaration")), say, [gap for gap in gaps if gap.difference < 0])
+        markup.add_subjects(body, texts, label, ucrs)
+    rows = [[(texts.heading(gap.subject), ""), *_amounts(texts, gap)] for gap in values.by_goods()]
+    add_table(
+        add_section(body, "goods", texts("annex.by_goods")), (texts("tariff_heading"), *_amount_titles(texts)), rows
+    )
+    _add_gaps(
+        add_section(body, "gaps", texts("annex.by_declaration")), texts, [gap for gap in gaps if gap.difference < 0]
+    )
     if repeated := values.repeated():
-        section = add_section(body, "repeated", say("annex.repeated"))
+        section = add_section(body, "repeated", texts("annex.repeated"))
         if growth := +values.growth:
-            add_text(section, "h3", say("annex.growth", amount=_money(say, growth)))
-        _add_gaps(section, say, repeated)
+            add_text(section, "h3", texts("annex.growth", amount=_money(texts, growth)))
+        _add_gaps(section, texts, repeated)
     if pairs := values.by_rate():
-        _add_pairs(add_section(body, "currencies", say("annex.currencies")), say, pairs)
+        _add_pairs(add_section(body, "currencies", texts("annex.currencies")), texts, pairs)
     if higher := [gap for gap in gaps if gap.difference > 0]:
-        _add_gaps(add_section(body, "higher", say("annex.higher")), say, higher)
+        _add_gaps(add_section(body, "higher", texts("annex.higher")), texts, higher)
     return markup.page_bytes(page)
 
 
-def _add_gaps(section: Element, say: Texts, gaps: Sequence[ValueGap]) -> None:
-    rows = [_declaration_row(gap, _amounts(say, gap)) for gap in gaps]
-    add_table(section, (say("annex.declarations"), *_amount_titles(say), say("annex.terms")), rows)
+def _add_gaps(section: Element, texts: Texts, gaps: Sequence[ValueGap]) -> None:
+    rows = [_declaration_row(gap, _amounts(texts, gap)) for gap in gaps]
+    add_table(section, (texts("annex.declarations"), *_amount_titles(texts), texts("annex.terms")), rows)
 
 
-def _add_pairs(section: Element, say: Texts, pairs: Sequence[CurrencyPair]) -> None:
-    add_text(section, "p", say("annex.currencies_about"), kind="soft")
+def _add_pairs(section: Element, texts: Texts, pairs: Sequence[CurrencyPair]) -> None:
+    add_text(section, "p", texts("annex.currencies_about"), kind="soft")
     rows = []
     for pair in pairs:
-        figures = _money(say, pair.exported), _money(say, pair.imported), _rate(say, pair)
+        figures = _money(texts, pair.exported), _money(texts, pair.imported), _rate(texts, pair)
         rows.append(_declaration_row(pair, [(text, "number") for text in figures]))
-    titles = say("annex.exported"), say("annex.imported"), say("annex.rate")
-    add_table(section, (say("annex.declarations"), *titles, say("annex.terms")), rows)
+    titles = texts("annex.exported"), texts("annex.imported"), texts("annex.rate")
+    add_table(section, (texts("annex.declarations"), *titles, texts("annex.terms")), rows)
 
 
 def _declaration_row(values: ValueGap | CurrencyPair, figures: Sequence[tuple[str, str]]) -> list[tuple[str, str]]:
     return [(" ".join((values.subject, *values.import_numbers)), "code"), *figures, (values.delivery_terms or "—", "")]
 
 
-def _money(say: Texts, totals: Mapping[str, int]) -> str:
-    return " + ".join(money({"amount": totals[code], "currency": code}, say.language) for code in sorted(totals))
+def _money(texts: Texts, totals: Mapping[str, int]) -> str:
+    return " + ".join(money({"amount": totals[code], "currency": code}, texts.language) for code in sorted(totals))
 
 
-def _rate(say: Texts, pair: CurrencyPair) -> str:
+def _rate(texts: Texts, pair: CurrencyPair) -> str:
     rate = pair.rate
     if rate is None:
         return "—"
@@ -113,16 +117,16 @@ def _rate(say: Texts, pair: CurrencyPair) -> str:
         decimals += 1
     (export_currency,) = pair.exported
     (import_currency,) = pair.imported
-    return f"1 {export_currency} = {decimal(round(rate * 10**decimals), decimals, say.language)} {import_currency}"
+    return f"1 {export_currency} = {decimal(round(rate * 10**decimals), decimals, texts.language)} {import_currency}"
 
 
-def _amount_titles(say: Texts) -> tuple[str, ...]:
-    return say("annex.exported"), say("annex.imported"), say("annex.difference"), "%"
+def _amount_titles(texts: Texts) -> tuple[str, ...]:
+    return texts("annex.exported"), texts("annex.imported"), texts("annex.difference"), "%"
 
 
-def _amounts(say: Texts, gap: ValueGap) -> list[tuple[str, str]]:
+def _amounts(texts: Texts, gap: ValueGap) -> list[tuple[str, str]]:
     cells = []
     for amount in (gap.exported, gap.imported, gap.difference):
-        text = money({"amount": abs(amount), "currency": gap.currency}, say.language)
+        text = money({"amount": abs(amount), "currency": gap.currency}, texts.language)
         cells.append((f"-{text}" if amount < 0 else text, "number"))
-    return [*cells, (say.percent(gap.difference, gap.exported), "number")]
+    return [*cells, (texts.percent(gap.difference, gap.exported), "number")]

@@ -19,7 +19,7 @@ COLOURS = ("#1b4f72", "#b9770e", "#1e8449", "#76448a", "#a93226", "#5d6d7e")
 
 
 def add_daily_bars(
-    parent: Element, say: Texts, days: Mapping[int, Mapping[str, int]], caption: str, value_text: Callable[[int], str]
+    parent: Element, texts: Texts, days: Mapping[int, Mapping[str, int]], caption: str, value_text: Callable[[int], str]
 ) -> None:
     """Draw the amounts of at least one day, stacked by name."""
     present = sorted(days)
@@ -36,17 +36,17 @@ def add_daily_bars(
     _bar_chart(_chart(figure, caption), bars, value_text)
     _legend(figure, caption, [f"{name} {value_text(totals[name])}" for name in names])
     if len(groups[0]) > 1:
-        add_text(parent, "p", say("bar_days", count=len(groups[0])), kind="soft")
+        add_text(parent, "p", texts("bar_days", count=len(groups[0])), kind="soft")
 
 
-def add_daily_waits(parent: Element, say: Texts, days: Mapping[int, DurationHistogram]) -> None:
+def add_daily_waits(parent: Element, texts: Texts, days: Mapping[int, DurationHistogram]) -> None:
     if len(days) < 2:
         return
     shown = sorted(days)[-MAX_BARS:]
     points = [(date_label(day), days[day].percentile_ms(50), days[day].percentile_ms(95)) for day in shown]
     figure = SubElement(parent, "figure")
-    _line_chart(figure, points, say)
-    _legend(figure, say("per_day", name=say("at_border")), [say("median_legend"), say("percentile")])
+    _line_chart(figure, points, texts)
+    _legend(figure, texts("per_day", name=texts("at_border")), [texts("median_legend"), texts("percentile")])
 
 
 def _legend(figure: Element, caption: str, labels: Sequence[str]) -> None:
@@ -125,10 +125,10 @@ def _bar_chart(svg: Element, bars: Sequence[tuple[str, Sequence[int]]], value_te
                 SubElement(group, "rect", {**size, "fill": _colour(series)})
 
 
-def _line_chart(figure: Element, points: Sequence[tuple[str, int, int]], say: Texts) -> None:
-    svg = _chart(figure, say("dwell"))
+def _line_chart(figure: Element, points: Sequence[tuple[str, int, int]], texts: Texts) -> None:
+    svg = _chart(figure, texts("dwell"))
     highest = _axis_maximum(max(late for _, _, late in points) // MINUTE_MS + 1) * MINUTE_MS
-    _scale(svg, highest, [label for label, _, _ in points], say.duration)
+    _scale(svg, highest, [label for label, _, _ in points], texts.duration)
     base, room = CHART_HEIGHT - BOTTOM, CHART_WIDTH - LEFT
     for which, colour in ((1, COLOURS[0]), (2, COLOURS[1])):
         places = []

@@ -65,9 +65,9 @@ class Texts:
         return self("several") if code == SEVERAL else code
 
 
-def new_page(say: Texts, title: str, subtitle: str) -> tuple[Element, Element]:
+def new_page(texts: Texts, title: str, subtitle: str) -> tuple[Element, Element]:
     """Return a page that can neither run scripts nor make requests, and its body."""
-    page = Element("html", lang=say.language)
+    page = Element("html", lang=texts.language)
     head = SubElement(page, "head")
     SubElement(head, "meta", charset="utf-8")
     policy = "default-src 'none'; style-src 'unsafe-inline'"
@@ -124,18 +124,18 @@ def add_section(parent: Element, anchor: str, title: str) -> Element:
     return section
 
 
-def add_details(parent: Element, say: Texts, title: str, count: int, **attributes: str) -> Element:
+def add_details(parent: Element, texts: Texts, title: str, count: int, **attributes: str) -> Element:
     """Return the place for the first `MAX_LISTED` items of a closed list. A link to that place opens the list."""
     details = SubElement(parent, "details")
-    add_text(details, "summary", say.counted(title, count))
+    add_text(details, "summary", texts.counted(title, count))
     content = SubElement(details, "div", attributes)
     if count > MAX_LISTED:
-        add_text(details, "p", say("more_in_tables", count=say.number(count - MAX_LISTED)), kind="soft")
+        add_text(details, "p", texts("more_in_tables", count=texts.number(count - MAX_LISTED)), kind="soft")
     return content
 
 
-def add_subjects(parent: Element, say: Texts, title: str, subjects: Sequence[str], **attributes: str) -> None:
+def add_subjects(parent: Element, texts: Texts, title: str, subjects: Sequence[str], **attributes: str) -> None:
     """Add a closed list of MRNs or UCRs, unless there are none."""
     if subjects:
-        content = add_details(parent, say, title, len(subjects), **attributes)
+        content = add_details(parent, texts, title, len(subjects), **attributes)
         add_text(content, "p", " ".join(sorted(subjects)[:MAX_LISTED]), kind="code")

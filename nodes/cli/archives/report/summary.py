@@ -40,55 +40,57 @@ def reported_days(figures: PeriodFigures, coverage: Coverage) -> range:
 
 
 def add_headlines(
-    parent: Element, say: Texts, figures: PeriodFigures, waits: DurationHistogram, coverage: Coverage, goals: Goals
+    parent: Element, texts: Texts, figures: PeriodFigures, waits: DurationHistogram, coverage: Coverage, goals: Goals
 ) -> None:
     trucks = figures.traffic["trucks"]
     if not trucks:
-        add_text(parent, "p", say("no_crossings"))
+        add_text(parent, "p", texts("no_crossings"))
         return
     cards = SubElement(parent, "div", {"class": "cards"})
-    _add_tonnes(cards, say, figures, coverage, goals.target_t)
-    _add_wait(cards, say, waits, goals.baseline)
+    _add_tonnes(cards, texts, figures, coverage, goals.target_t)
+    _add_wait(cards, texts, waits, goals.baseline)
 
     unaided = figures.traffic["unaided"]
-    card = _add_card(cards, say("unaided"), say.percent(unaided, trucks), "aided")
-    _add_share(card, unaided, trucks, say("of_crossings", part=say.number(unaided), count=say.number(trucks)))
+    card = _add_card(cards, texts("unaided"), texts.percent(unaided, trucks), "aided")
+    _add_share(card, unaided, trucks, texts("of_crossings", part=texts.number(unaided), count=texts.number(trucks)))
 
     verdicts = Counter(row.verdict for row in figures.crossings)
-    card = _add_card(cards, say("in_order"), say.percent(verdicts["yes"], trucks), "crossings")
+    card = _add_card(cards, texts("in_order"), texts.percent(verdicts["yes"], trucks), "crossings")
     line = _add_share(card, verdicts["yes"], trucks, "")
     for verdict in dict.fromkeys(("yes", "not_yet", "no", *verdicts)):
-        text = say.counted(say(f"verdict.{verdict}"), verdicts[verdict])
+        text = texts.counted(texts(f"verdict.{verdict}"), verdicts[verdict])
         add_text(line, "a", text, href="#crossings" if verdict == "yes" else f"#{verdict}").tail = "\u2003"
-    add_text(card, "p", say("not_yet_means"), kind="soft")
+    add_text(card, "p", texts("not_yet_means"), kind="soft")
 
 
-def _add_tonnes(cards: Element, say: Texts, figures: PeriodFigures, coverage: Coverage, target_t: int | None) -> None:
+def _add_tonnes(cards: Element, texts: Texts, figures: PeriodFigures, coverage: Coverage, target_t: int | None) -> None:
     mass_g = figures.traffic["mass_g"]
-    card = _add_card(cards, say("crossed"), say.tonnes(mass_g), "crossings")
+    card = _add_card(cards, texts("crossed"), texts.tonnes(mass_g), "crossings")
     if target_t is None and any(row.crossing.route.passes(_PILOT_POST) for row in figures.crossings):
         target_t = PILOT_TARGET_T
     if target_t is None:
-        add_text(card, "p", say("no_target"), kind="soft")
+        add_text(card, "p", texts("no_target"), kind="soft")
         return
     covered_ms = coverage.covered_until_ms - (figures.from_ms or reported_days(figures, coverage).start * DAY_MS)
     target_g = max(1, target_t * 10**6 * covered_ms // (_DAYS_A_YEAR * DAY_MS))
-    days = decimal(round(10 * covered_ms / DAY_MS), 1, say.language)
-    _add_share(card, mass_g, target_g, say("of_target", share=say.percent(mass_g, target_g), mass=say.tonnes(target_g)))
-    add_text(card, "p", say("target", tonnes=say.number(target_t), days=days), kind="soft")
+    days = decimal(round(10 * covered_ms / DAY_MS), 1, texts.language)
+    _add_share(
+        card, mass_g, target_g, texts("of_target", share=texts.percent(mass_g, target_g), mass=texts.tonnes(target_g))
+    )
+    add_text(card, "p", texts("target", tonnes=texts.number(target_t), days=days), kind="soft")
 
 
-def _add_wait(cards: Element, say: Texts, waits: DurationHistogram, baseline: tuple[int, str] | None) -> None:
+def _add_wait(cards: Element, texts: Texts, waits: DurationHistogram, baseline: tuple[int, str] | None) -> None:
     median_ms = waits.percentile_ms(50)
-    card = _add_card(cards, say("wait"), say.duration(median_ms) if waits.count else "—", "waits")
+    card = _add_card(cards, texts("wait"), texts.duration(median_ms) if waits.count else "—", "waits")
     if baseline is None:
-        add_text(card, "p", say("no_baseline"), kind="soft")
+        add_text(card, "p", texts("no_baseline"), kind="soft")
     elif waits.count:
         minutes, source = baseline
         before_ms = minutes * MINUTE_MS
-        text = say("of_baseline", share=say.percent(median_ms, before_ms), time=say.duration(before_ms))
+        text = texts("of_baseline", share=texts.percent(median_ms, before_ms), time=texts.duration(before_ms))
         _add_share(card, median_ms, before_ms, text)
-        add_text(card, "p", say("baseline_source", source=source), kind="soft")
+        add_text(card, "p", texts("baseline_source", source=source), kind="soft")
 
 
 def _add_card(cards: Element, title: str, figure: str, anchor: str) -> Element:
@@ -103,36 +105,38 @@ def _add_share(card: Element, part: int, whole: int, caption: str) -> Element:
     return add_text(card, "p", caption)
 
 
-def add_attention(parent: Element, say: Texts, report: AuditReport, figures: PeriodFigures) -> None:
-    add_text(parent, "h2", say("attention"))
+def add_attention(parent: Element, texts: Texts, report: AuditReport, figures: PeriodFigures) -> None:
+    add_text(parent, "h2", texts("attention"))
     items = SubElement(parent, "ul")
-    for anchor, text in _attention_items(say, report, figures):
+    for anchor, text in _attention_items(texts, report, figures):
         add_text(SubElement(items, "li"), "a", text, href=f"#{anchor}")
-    add_text(parent, "p", say("reason_to_look") if len(items) else say("none"), kind="soft")
+    add_text(parent, "p", texts("reason_to_look") if len(items) else texts("none"), kind="soft")
 
 
-def _attention_items(say: Texts, report: AuditReport, figures: PeriodFigures) -> Iterator[tuple[str, str]]:
+def _attention_items(texts: Texts, report: AuditReport, figures: PeriodFigures) -> Iterator[tuple[str, str]]:
     scales = [
-        say("look_at_scale", name=result.scale, text=scale_listing(say, result))
+        texts("look_at_scale", name=result.scale, text=scale_listing(texts, result))
         for result in sorted(figures.scales, key=lambda result: not result.latest.listed)
         if result.worst
     ]
     carriers = [
-        say("look_at_carrier", name=result.carrier, text=carrier_listing(say, result), mass=say.mass(result.loss_g))
+        texts(
+            "look_at_carrier", name=result.carrier, text=carrier_listing(texts, result), mass=texts.mass(result.loss_g)
+        )
         for result in sorted(figures.carriers, key=lambda result: -abs(result.excess_g))
         if result.worst
     ]
     for anchor, lines in (("scales", scales), ("carriers", carriers)):
         yield from ((anchor, line) for line in lines[:_MAX_NAMED])
         if len(lines) > _MAX_NAMED:
-            yield anchor, say("more_listed", count=len(lines) - _MAX_NAMED)
+            yield anchor, texts("more_listed", count=len(lines) - _MAX_NAMED)
     if (review := report.movements) is not None:
         if review.count:
-            yield "movements", say.counted(say("adverse"), review.count)
+            yield "movements", texts.counted(texts("adverse"), review.count)
         if review.awaiting_second_source:
-            yield "unconfirmed", say.counted(say("attention.unconfirmed"), len(review.awaiting_second_source))
+            yield "unconfirmed", texts.counted(texts("attention.unconfirmed"), len(review.awaiting_second_source))
     if figures.backdated:
-        yield "backdated", say.counted(say("backdated"), len(figures.backdated))
+        yield "backdated", texts.counted(texts("backdated"), len(figures.backdated))
     for category in Category:
         if report.attention and report.attention.counts[category] and category not in _ROUTINE:
-            yield category.value, attention.heading(say.language, report.attention, category)
+            yield category.value, attention.heading(texts.language, report.attention, category)
