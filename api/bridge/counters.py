@@ -12,11 +12,11 @@ _LOGGED_CHARS: Final = 1000
 
 
 class BridgeCounters:
-    """Counters of a bridge, which only increase. Each distinct error text is passed to `say` once."""
+    """Counters of a bridge, which only increase. Each distinct error text is passed to `warn` once."""
 
-    def __init__(self, say: Callable[[str], None]) -> None:
+    def __init__(self, warn: Callable[[str], None]) -> None:
         self.numbers: Counter[str] = Counter()
-        self._log = say
+        self._log = warn
         self._logged: set[str] = set()
 
     def add(self, what: str, number: int = 1) -> None:

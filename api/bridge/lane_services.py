@@ -32,29 +32,29 @@ def _own_connection(output: Barrier, purpose: str) -> Barrier:
     )
 
 
-def side_exit_of(config: LaneConfig, health: DeviceHealth, say: Callable[[str], None]) -> Barrier | None:
+def side_exit_of(config: LaneConfig, health: DeviceHealth, warn: Callable[[str], None]) -> Barrier | None:
     if config.side_exit is None:
         return None
-    return SupervisedBarrier(_own_connection(config.side_exit, "side-exit"), health, say, name="side_exit")
+    return SupervisedBarrier(_own_connection(config.side_exit, "side-exit"), health, warn, name="side_exit")
 
 
 async def run_services(
-    config: LaneConfig, lane: Lane, links: Sequence[AsyncClient], health: DeviceHealth, say: Callable[[str], None]
+    config: LaneConfig, lane: Lane, links: Sequence[AsyncClient], health: DeviceHealth, warn: Callable[[str], None]
 ) -> None:
     """Run until cancelled. `links` has a client for each gateway."""
     equipment = (name for name in ("weighbridge", "barrier", "side_exit", "sign", "trigger") if getattr(config, name))
     devices = [*(each.name for each in config.readings), *equipment]
-    reporters = [StatusReporter(lane, link, health, devices, say) for link in links]
+    reporters = [StatusReporter(lane, link, health, devices, warn) for link in links]
     report_to_all(lane, reporters)
     services = [reporter.run() for reporter in reporters]
     connection = None
     if config.sign is not None:
-        services.append(drive_sign(config.sign, lane.director.sign, health, say))
+        services.append(drive_sign(config.sign, lane.director.sign, health, warn))
     if config.trigger is not None:
         services.append(drive_trigger(_own_connection(config.trigger, "trigger"), lane.reread, health))
     if config.dispatch_topic and config.broker is not None:
         broker = _second_connection(config.broker, "dispatch")
-        connection = MqttListener(broker, [], lambda _: None, say, keep_session=False)
+        connection = MqttListener(broker, [], lambda _: None, warn, keep_session=False)
         connection.start()
         publish = partial(connection.publish, timeout_s=RESPONSE_TIMEOUT_S)
         services.append(publish_instructions(lane, config.dispatch_topic, publish, health))

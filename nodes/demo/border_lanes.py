@@ -174,16 +174,16 @@ async def running_lane(
         )
         log = stack.enter_context((folder / "lane.log").open("a", buffering=1, encoding="utf-8"))
 
-        def say(text: str) -> None:
+        def warn(text: str) -> None:
             log.write(f"{text}\n")
 
         async def alert(name: str, row: LaneAlert | None) -> None:
             await client.ask_for_person(name, None if row is None else row.document())
 
         trust, stopping = side.policy.with_suffix(".trust").read_bytes(), asyncio.Event()
-        lane = Lane(rules, device, client, _Barrier(), folder, trust, say, alert, side_exit=_Barrier())
+        lane = Lane(rules, device, client, _Barrier(), folder, trust, warn, alert, side_exit=_Barrier())
         lane.weighed(0)
-        reporting = asyncio.create_task(StatusReporter(lane, client, DeviceHealth(), _DEVICES, say).run())
+        reporting = asyncio.create_task(StatusReporter(lane, client, DeviceHealth(), _DEVICES, warn).run())
         controlling = asyncio.create_task(lane.run(stopping))
         try:
             yield SimulatedLane(terminal, lane)

@@ -63,8 +63,8 @@ def _is_mass(value: object) -> bool:
 class Recorder:
     """Appends events to an unbuffered file. It ends at its limit or at a full disk, so that it never has a gap."""
 
-    def __init__(self, file: BinaryIO, limit_bytes: int, say: Callable[[str], None]) -> None:
-        self._file, self._left_bytes, self._log = file, limit_bytes, say
+    def __init__(self, file: BinaryIO, limit_bytes: int, warn: Callable[[str], None]) -> None:
+        self._file, self._left_bytes, self._log = file, limit_bytes, warn
         self.is_complete = True
         self._write(HEADER)
 
@@ -84,7 +84,7 @@ class Recorder:
             self._log(f"the recording ends here: {error.strerror or error}; the counting goes on")
 
 
-def read_recording(file: BinaryIO, say: Callable[[str], None]) -> Iterator[DeviceEvent]:
+def read_recording(file: BinaryIO, warn: Callable[[str], None]) -> Iterator[DeviceEvent]:
     """Raises Unreadable, which names the line."""
     if file.readline(2 * len(HEADER)).removeprefix(b"\xef\xbb\xbf").strip() != HEADER.strip():
         raise Unreadable("line 1: expected a recording of `comity bridge observe`, in UTF-8")
@@ -95,4 +95,4 @@ def read_recording(file: BinaryIO, say: Callable[[str], None]) -> Iterator[Devic
         except (Unreadable, ValueError, TypeError) as error:
             if line.endswith(b"\n") or len(line) == MAX_LINE_BYTES:
                 raise Unreadable(f"line {number}: {error}") from error
-            say(f"warning: line {number} is cut off, and was left out")
+            warn(f"warning: line {number} is cut off, and was left out")

@@ -85,14 +85,21 @@ class _DryRunBarrier:
         self._output.result("the barrier would open", barrier="open")
 
 
-async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, *, dry_run: bool) -> None:
-    """Run a lane until the event `told` is set. With `dry_run`, nothing is signed, sent, opened or left on disk."""
+async def run_lane(config: LaneConfig, stopping: asyncio.Event, output: BridgeOutput, *, dry_run: bool) -> None:
+    """Run a lane until the event `stopping` is set. With `dry_run`, nothing is signed, sent, opened or left on disk."""
     from comity._api.client.onboard import OnboardDevice
     from comity._api.client.sender.database import OutboxDamaged, OutboxLocked
 
     if dry_run:
         with TemporaryDirectory() as folder:
-            await _run(config, _DryRunSigner(config.participant, said), _DryRunBarrier(said), Path(folder), told, said)
+            await _run(
+                config,
+                _DryRunSigner(config.participant, output),
+                _DryRunBarrier(output),
+                Path(folder),
+                stopping,
+                output,
+            )
         return
     with ExitStack() as stack:
         try:
@@ -104,7 +111,7 @@ async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, 
         except (OSError, OutboxLocked, OutboxDamaged) as error:
             stop(str(error), EXIT_UNAVAILABLE)
         stack.callback(device.close)
-        await _run(config, device, config.barrier, config.data, told, said)
+        await _run(config, device, config.barrier, config.data, stopping, output)
 
 
 @contextmanager

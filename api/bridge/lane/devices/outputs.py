@@ -31,12 +31,12 @@ class SupervisedBarrier:
         self,
         barrier: Barrier,
         health: DeviceHealth,
-        say: Callable[[str], None],
+        warn: Callable[[str], None],
         clock_s: Callable[[], float] = time.monotonic,
         name: str = "barrier",
     ) -> None:
         self._name = name
-        self._barrier, self._health, self._log, self._clock_s = barrier, health, say, clock_s
+        self._barrier, self._health, self._log, self._clock_s = barrier, health, warn, clock_s
         self._refusal, self._paused_until_s = "", 0.0
 
     async def open(self) -> None:
@@ -62,18 +62,18 @@ class SupervisedBarrier:
 
 
 async def drive_sign(
-    sign: Sign, instruction: Callable[[], Instruction], health: DeviceHealth, say: Callable[[str], None]
+    sign: Sign, instruction: Callable[[], Instruction], health: DeviceHealth, warn: Callable[[str], None]
 ) -> None:
     """Keep the sign up to date until cancelled, and then leave it at `wait`."""
     try:
-        await _update_sign(sign, instruction, health, say)
+        await _update_sign(sign, instruction, health, warn)
     finally:
         with suppress(BarrierFailed, TimeoutError):
             await asyncio.wait_for(sign.wait.send(), _SIGN_LAST_COMMAND_S)
 
 
 async def _update_sign(
-    sign: Sign, instruction: Callable[[], Instruction], health: DeviceHealth, say: Callable[[str], None]
+    sign: Sign, instruction: Callable[[], Instruction], health: DeviceHealth, warn: Callable[[str], None]
 ) -> None:
     """Its commands set a state, so they are safe to repeat."""
     shown, refresh_s = None, 0.0
@@ -89,7 +89,7 @@ async def _update_sign(
                 health.recovered("sign")
             except BarrierFailed as error:
                 if not health.is_faulty("sign"):
-                    say(f"the sign does not work: {error}")
+                    warn(f"the sign does not work: {error}")
                 lasts_s = LOGIN_PAUSE_S if isinstance(error, LoginRefused) else None
                 health.fault("sign", DEVICE_FAULT, str(error), lasts_s=lasts_s)
                 shown, pause_s = None, lasts_s or _SIGN_RETRY_S

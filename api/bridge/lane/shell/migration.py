@@ -24,14 +24,14 @@ from comity._ledger import cbor
 from comity._ledger.errors import Malformed
 
 
-def read_earlier_files(data: Path, say: Callable[[str], None]) -> LaneState:
+def read_earlier_files(data: Path, warn: Callable[[str], None]) -> LaneState:
     state = LaneState()
     for pattern, read in (*_READERS.items(), ("passes/*.truck", _read_pass)):
         for path in sorted(data.glob(pattern)):
             try:
                 read(state, path)
             except (ValueError, KeyError, TypeError, AttributeError, IndexError, Malformed, IdentifierError):
-                say(f"{path}: cannot be read, and is left out")
+                warn(f"{path}: cannot be read, and is left out")
     for name, reason in Stops(data).reasons().items():
         if (holder := _holder(reason)) is not None:
             state.holds[name] = Hold((READING + name if "/" in name else name,), holder)

@@ -35,8 +35,8 @@ _GREETING: Final = "This lane takes offers."
 class OfferRelay:
     """Keeps the latest offers in the folder `offers`, and posts each to every URL until it is answered."""
 
-    def __init__(self, data: Path, urls: Sequence[str], say: Callable[[str], None]) -> None:
-        self._folder, self._log = data / "offers", say
+    def __init__(self, data: Path, urls: Sequence[str], warn: Callable[[str], None]) -> None:
+        self._folder, self._log = data / "offers", warn
         paths = sorted(self._folder.glob("*.offer"), key=lambda each: each.stat().st_mtime_ns)
         self._offers = {each.stem: each.read_bytes() for each in paths}
         self._unsent = {url: dict(self._offers) for url in urls}

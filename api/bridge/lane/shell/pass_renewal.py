@@ -27,12 +27,12 @@ _REFUSALS: Final = ("may_not_pass", "not_found", "bad_request")
 
 
 class PassRenewal:
-    def __init__(self, lane: Lane, link: AsyncClient, say: Callable[[str], None]) -> None:
+    def __init__(self, lane: Lane, link: AsyncClient, warn: Callable[[str], None]) -> None:
         self._lane = lane
         self._gate = lane.offline
         self._store = lane.offline.store
         self._link = link
-        self._log = say
+        self._log = warn
         self._post_asked_s = 0
         self._unknown_lanes: set[str] = set()
 

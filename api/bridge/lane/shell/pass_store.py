@@ -47,7 +47,7 @@ class ExpectedTruck:
 class PassStore:
     """The folder `passes` in a lane's data. Methods that write raise OSError."""
 
-    def __init__(self, data: Path, now_s: int, say: Callable[[str], None]) -> None:
+    def __init__(self, data: Path, now_s: int, warn: Callable[[str], None]) -> None:
         self._folder = data / "passes"
         self.trucks: dict[str, ExpectedTruck] = {}
         self.lanes: dict[str, Participant] = {}  # this one, and the exit lanes whose offers it takes
@@ -61,7 +61,7 @@ class PassStore:
                 truck = ExpectedTruck(**{part.name: stored[part.name] for part in fields(ExpectedTruck)})
                 _ = truck.facts
             except _DAMAGED:  # it may have said that the pass is used
-                say(f"{path}: cannot be read; that truck needs a new pass")
+                warn(f"{path}: cannot be read; that truck needs a new pass")
                 truck = ExpectedTruck(refusal="the lane's file of it was damaged", refused_s=now_s)
             self.trucks[path.stem] = truck
         try:
@@ -70,7 +70,7 @@ class PassStore:
         except FileNotFoundError:
             pass
         except _DAMAGED:
-            say(f"{self._folder / 'post'}: cannot be read; no pass counts until the gateway answers")
+            warn(f"{self._folder / 'post'}: cannot be read; no pass counts until the gateway answers")
 
     @property
     def is_in_use(self) -> bool:

@@ -28,14 +28,14 @@ _DELETED = "attachment_deleted"
 
 
 class PhotoStore:
-    """`device` is the lane's signer, which has no outbox in a dry run. `say` logs why uploads fail."""
+    """`device` is the lane's signer, which has no outbox in a dry run. `warn` logs why uploads fail."""
 
     def __init__(
-        self, folder: Path, say: Callable[[str], None], clock_ms: Callable[[], int], device: Any = None
+        self, folder: Path, warn: Callable[[str], None], clock_ms: Callable[[], int], device: Any = None
     ) -> None:
         folder.mkdir(exist_ok=True)
         self._folder = folder
-        self._log = say
+        self._log = warn
         self._clock_ms = clock_ms
         self._device = device
         self._after_ms = 0

@@ -50,7 +50,7 @@ class StateFile:
         self._saved = b""
         self.was_damaged = False
 
-    def load(self, now_ms: int, say: Callable[[str], None]) -> LaneState:
+    def load(self, now_ms: int, warn: Callable[[str], None]) -> LaneState:
         """Read the state without changing any file."""
         try:
             document = json.loads(self._path.read_bytes())
@@ -58,10 +58,10 @@ class StateFile:
                 raise OSError(errno.ENOTSUP, f"expected format {_FORMAT}, got {found}: upgrade Comity", str(self._path))
             return _decode(document)
         except FileNotFoundError:
-            state = migration.read_earlier_files(self._path.parent, say)
+            state = migration.read_earlier_files(self._path.parent, warn)
             return LaneState(created_ms=now_ms) if state == LaneState() else state
         except (ValueError, KeyError, TypeError, AttributeError):
-            say(
+            warn(
                 f"{self._path}: cannot be read; its alarms are lost, so the lane starts with a new one, "
                 "and trucks aside must be called back by hand"
             )

@@ -126,12 +126,12 @@ def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
 
 
 class StatusReporter:
-    """Reports to one gateway. `devices` names those of the lane. `say` logs why reports fail."""
+    """Reports to one gateway. `devices` names those of the lane. `warn` logs why reports fail."""
 
     def __init__(
-        self, lane: Lane, link: AsyncClient, health: DeviceHealth, devices: Sequence[str], say: Callable[[str], None]
+        self, lane: Lane, link: AsyncClient, health: DeviceHealth, devices: Sequence[str], warn: Callable[[str], None]
     ) -> None:
-        self._lane, self._link, self._health, self._devices, self._log = lane, link, health, devices, say
+        self._lane, self._link, self._health, self._devices, self._log = lane, link, health, devices, warn
         self._uploading: asyncio.Task[None] | None = None
         self._answered_ms = 0
         self._reached_ms = 0  # when the first report of the present connection began
