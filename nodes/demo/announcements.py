@@ -37,16 +37,16 @@ def advice_on_commands(contexts: Path) -> Iterator[str]:
 
 
 async def report_ended_servers(
-    running: RunningNetwork, others: Iterable[NodeProcess], say: Callable[[str], None]
+    running: RunningNetwork, others: Iterable[NodeProcess], print_line: Callable[[str], None]
 ) -> None:
     """Name each server that ends, once, until cancelled. `others` are the servers beside validators and gateways."""
     watched = [*running.processes.processes.values(), *others]
     while True:
         for process in [each for each in watched if not each.running]:
             watched.remove(process)
-            say(f"{time.strftime('%H:%M:%S')}  {process.name} {process.ending}. Its log: {process.log}")
+            print_line(f"{time.strftime('%H:%M:%S')}  {process.name} {process.ending}. Its log: {process.log}")
             if cause := _why_stopped(running, process.name, {each.name for each in watched}):
-                say(f"{time.strftime('%H:%M:%S')}  {cause}: nothing becomes final.")
+                print_line(f"{time.strftime('%H:%M:%S')}  {cause}: nothing becomes final.")
         await asyncio.sleep(_WATCH_EVERY_S)
 
 

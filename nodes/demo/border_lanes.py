@@ -145,7 +145,7 @@ async def running_lane(
     key = private_key(file)
     enrolment = {"key": key.public.cose_key, "roles": ["terminal"], "steps": [*_SIGNS[way]]}
     try:
-        await traffic.say(f"{side.name}/registrar", side.name, "registry.enrol", terminal, enrolment)
+        await traffic.submit(f"{side.name}/registrar", side.name, "registry.enrol", terminal, enrolment)
     except RejectedStatement as error:
         if error.outcome != "participant_already_enrolled":
             raise

@@ -54,7 +54,7 @@ class TruckStatePublisher:
         self._client.connect("127.0.0.1", port)
         self._client.loop_start()
 
-    def say(
+    def publish(
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
     ) -> None:
         """Publish a truck's position, and whether it is at the border."""
@@ -86,10 +86,10 @@ class RunningBridge:
         self._read_bytes = 0
         self.killed = 0
 
-    def say(
+    def publish(
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
     ) -> None:
-        self.trucks.say(truck, movement, latitude_udeg, longitude_udeg, at_border=at_border)
+        self.trucks.publish(truck, movement, latitude_udeg, longitude_udeg, at_border=at_border)
 
     def outbox_of(self, truck: str) -> Path:
         """Return the path of the outbox file with everything signed for a truck."""

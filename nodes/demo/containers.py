@@ -101,7 +101,7 @@ def _write_registrars(network: Network, enrolments: list[tuple[str, str, str, di
     (folder / _SIDES).write_bytes(cbor.encode(sides))
 
 
-def act_as_registrars(folder: Path, say: Callable[[str], None]) -> None:
+def act_as_registrars(folder: Path, print_line: Callable[[str], None]) -> None:
     """Publish the envelope keys, enrol the gateways and the contexts, and then grant every request, until an error."""
     if not (folder / _SIDES).exists():
         raise ConfigError(f"{folder}: is not the folder `registrars` of a trial network, so nobody is enrolled")
@@ -121,10 +121,10 @@ def act_as_registrars(folder: Path, say: Callable[[str], None]) -> None:
                 try:
                     for kind, subject, payload in (*sides[name][1], *_requests(registrar)):
                         if payload["key"] not in decided:
-                            say(f"{kind} {subject}: {_decide(registrar, kind, subject, payload)}")
+                            print_line(f"{kind} {subject}: {_decide(registrar, kind, subject, payload)}")
                             decided.add(payload["key"])
                 except ClientError as error:
-                    say(f"waiting for the gateway of {name}: {error}")
+                    print_line(f"waiting for the gateway of {name}: {error}")
             time.sleep(1)
 
 

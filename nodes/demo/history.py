@@ -80,7 +80,7 @@ class RecordedTraffic(TrafficGenerator):
     def now_s(self) -> float:
         return self._time_ms / 1000
 
-    async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
+    async def submit(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
         if kind == "escort.position":
             return ""  # they would double the time that the validators need to start
         if kind in _MINUTES:
@@ -105,7 +105,7 @@ class RecordedTraffic(TrafficGenerator):
         self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
     ) -> None:
         text = f"{subject} {kind}"
-        statement_id = await self.say(
+        statement_id = await self.submit(
             who, ground, kind, subject, {**payload, "photo_sha256": hash_of(picture(name, text))}
         )
         self.photos.append((ground, name, text, statement_id))
@@ -155,7 +155,7 @@ class RecordedTraffic(TrafficGenerator):
             ("enrol", {"key": key.cose_key, "roles": ["truck"], "description": "Spare truck"}),
             ("revoke", {"kid": key.kid, "reason": "On-board computer replaced"}),
         ):
-            await self.say(authority.registrar, authority.name, f"registry.{event}", truck, payload)
+            await self.submit(authority.registrar, authority.name, f"registry.{event}", truck, payload)
 
     async def _propose(self, authority: Authority, name: str) -> None:
         """Leave a proposal open for the other side's registrar."""
@@ -164,7 +164,9 @@ class RecordedTraffic(TrafficGenerator):
             "title": _PROPOSALS[name],
             "changes": [{"parameter": {"name": name, "from": value, "to": 2 * value}}],
         }
-        await self.say(authority.registrar, authority.name, "governance.propose", f"{authority.name}/demo-1", payload)
+        await self.submit(
+            authority.registrar, authority.name, "governance.propose", f"{authority.name}/demo-1", payload
+        )
 
     def write(self) -> None:
         """Store the blocks as the committed beginning of each validator's Raft log."""

@@ -82,7 +82,7 @@ async def attest_fleet(traffic: TrafficGenerator, clients: Mapping[str, AsyncCli
             await clients[side.name].record("equipment", subject)
         except NotFound:  # otherwise an earlier run or a visitor has entered it
             for officer, event in ((side.officer, "register"), (side.second_officer, "attest")):
-                await traffic.say(officer, side.name, f"equipment.{event}", subject, {"tare_g": tare_g})
+                await traffic.submit(officer, side.name, f"equipment.{event}", subject, {"tare_g": tare_g})
 
     async with asyncio.TaskGroup() as attesting:
         for truck in trucks_in_turn(scenario):

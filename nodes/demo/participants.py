@@ -64,14 +64,16 @@ class Participants:
     def client(self, who: str) -> AsyncClient:
         return self.connection(who).client
 
-    async def say(self, who: str, kind: str, subject: str, payload: Mapping[str, Any] | None = None) -> str:
+    async def submit(self, who: str, kind: str, subject: str, payload: Mapping[str, Any] | None = None) -> str:
         """Sign a statement, wait until it is final, and return its id."""
         return (await self.connection(who).submit(kind, subject, payload)).statement.id_hex
 
     async def require_steps(self) -> None:
         """Sign what a new network needs before its first terminal."""
         registrars = (f"{side.name}/registrar" for side in self.running.network.authorities)
-        await asyncio.gather(*(self.say(each, "registry.require_steps", each, STEPS_REQUIRED) for each in registrars))
+        await asyncio.gather(
+            *(self.submit(each, "registry.require_steps", each, STEPS_REQUIRED) for each in registrars)
+        )
 
     async def command(self, who: str, *arguments: str, gateway_option: str = "--gateway") -> CommandResult:
         """Run `comity` as a participant. It must succeed."""

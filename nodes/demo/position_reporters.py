@@ -31,7 +31,7 @@ ReceiptOf = Callable[[Statement], Awaitable[Receipt | None]]
 class FleetBridge(Protocol):
     """The interface of a fleet's bridge, which receives the trucks' reports and stores what it signs for them."""
 
-    def say(
+    def publish(
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
     ) -> None: ...
     def outbox_of(self, truck: str) -> Path: ...
@@ -65,7 +65,7 @@ class ReportingTruck:
         self.places += 1
         if at_border:
             self._at_border.add(movement)
-        self._bridge.say(self.participant, movement, place.latitude_udeg, place.longitude_udeg, at_border=at_border)
+        self._bridge.publish(self.participant, movement, place.latitude_udeg, place.longitude_udeg, at_border=at_border)
 
     @property
     def waiting(self) -> int:

@@ -38,7 +38,7 @@ async def declare_lot(traffic: TrafficGenerator, network: Network, lot: Declarat
             sealed = seal_content(lot.ucr, payload["content"], PRIVATE_FIELDS, keys)
             payload["content"] = sealed.content
             envelope = sealed.envelope.encode()
-        await traffic.say(step.actor, step.authority, step.kind, step.subject, payload)
+        await traffic.submit(step.actor, step.authority, step.kind, step.subject, payload)
     return envelope
 
 
@@ -55,10 +55,10 @@ async def carry_lot(traffic: TrafficGenerator, lot: Declaration) -> None:
         await trip.drive_to_discharge()
     home = scenario.authority(lot.home)
     partner = scenario.partner(lot.home)
-    await traffic.say(home.system, home.name, "declaration.clear", lot.ucr, {})
+    await traffic.submit(home.system, home.name, "declaration.clear", lot.ucr, {})
     imported = {"number": lot.numbers[partner.name]}
     figures = {"goods": [{"hs": item.hs, "mass_g": item.mass_g} for item in lot.goods]}
-    await traffic.say(
+    await traffic.submit(
         partner.system, partner.name, "declaration.declare_import", lot.ucr, {**imported, "figures": figures}
     )
-    await traffic.say(partner.system, partner.name, "declaration.release_import", lot.ucr, imported)
+    await traffic.submit(partner.system, partner.name, "declaration.release_import", lot.ucr, imported)

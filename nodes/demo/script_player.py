@@ -144,7 +144,7 @@ class ScriptPlayer:
                     self._show(line, played)
                 await self._until_state(step)
                 continue
-            delivery = self._say(step, story)
+            delivery = self._submit(step, story)
             if line is not None:
                 line.where, line.remark = step.where, step.remark or line.remark
                 line.driving = step.driving
@@ -183,7 +183,7 @@ class ScriptPlayer:
     def _only_reports(self, participant: str) -> bool:
         return isinstance(self.devices.get(participant), ReportingTruck)
 
-    def _say(self, step: ScriptStep, story: Story) -> StatementDelivery | None:
+    def _submit(self, step: ScriptStep, story: Story) -> StatementDelivery | None:
         """Sign a step. Return None for a bridged truck, which only reports it."""
         device = self.devices[step.actor]
         if not isinstance(device, ReportingTruck):
@@ -244,7 +244,7 @@ class ScriptPlayer:
             try:
                 await asyncio.wait_for(truck.until_idle(), truck.still_here_s)
             except TimeoutError:
-                if self._say(step, story) is not None and line is not None:
+                if self._submit(step, story) is not None and line is not None:
                     line.planned += 1
                     self._show(line, self.played[story.subject])
                 continue

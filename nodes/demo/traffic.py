@@ -231,7 +231,7 @@ class TrafficGenerator:
     ) -> None:
         """Submit a statement with a photo, and upload the photo to the gateway."""
         photo = picture(name, f"{subject} {kind} {self._number}")
-        statement_id = await self.say(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
+        statement_id = await self.submit(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
         await upload_photo(self._clients[ground], photo, statement_id)
 
     def now_s(self) -> float:
@@ -250,7 +250,7 @@ class TrafficGenerator:
             genesis_sha256=self.genesis_sha256,
         )
 
-    async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
+    async def submit(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
         """Sign a statement, resend it until it is final, and return its id. Raises RejectedStatement."""
         statement = self.sign(who, kind, subject, payload)
         await send_through_outages(self._clients[ground], statement.raw)
@@ -320,11 +320,11 @@ class Trip:
     # --- signers
 
     async def customs(self, authority: Authority, kind: str, subject: str, payload: Mapping[str, Any]) -> None:
-        await self.traffic.say(authority.system, authority.name, kind, subject, payload)
+        await self.traffic.submit(authority.system, authority.name, kind, subject, payload)
 
     async def terminal(self, post: Post, instrument: str, event: str, payload: Mapping[str, Any]) -> None:
         terminal = self.traffic.scenario.terminal(post.name, instrument).id
-        await self.traffic.say(terminal, post.authority, f"escort.{event}", self.mrn, payload)
+        await self.traffic.submit(terminal, post.authority, f"escort.{event}", self.mrn, payload)
 
     async def camera(self, post: Post, instrument: str, event: str, payload: Mapping[str, Any], name: str) -> None:
         """Submit a terminal's statement with a photo."""
@@ -410,8 +410,8 @@ class Trip:
             "containers": [self.container],
         }
         lodging = {"home": home.name, "partner": partner.name, "carrier": self.carrier, "content": content}
-        say = self.traffic.say
-        await say(template.declarant, home.name, "declaration.lodge", self.ucr, lodging)
+        submit = self.traffic.submit
+        await submit(template.declarant, home.name, "declaration.lodge", self.ucr, lodging)
         await self.customs(home, "declaration.register", self.ucr, {})
         await self.customs(home, "declaration.accept", self.ucr, {"number": self.national_number(home)})
         release = "declaration.release"
@@ -450,7 +450,7 @@ class Trip:
         if traffic._has_routine and self.carrier in traffic._keys:
             requested = ("declarations", "truck", "vehicle", "trailer", "manned", "receiver", "containers")
             terms = {name: plan[name] for name in requested if name in plan}
-            await traffic.say(
+            await traffic.submit(
                 self.carrier, self.home.name, "trip.request", self.ucr, {"departure": self.home.name, **terms}
             )
             request = await self._watch("trips", self.home, math.inf, itemgetter("state"), "requested")
@@ -496,7 +496,7 @@ class Trip:
 
     async def drive(self, ground: Authority, point: Any) -> None:
         if self.traffic.speaking is not None:
-            self.traffic.speaking.say(self.truck.id, self.mrn, point.latitude_udeg, point.longitude_udeg)
+            self.traffic.speaking.publish(self.truck.id, self.mrn, point.latitude_udeg, point.longitude_udeg)
             await asyncio.sleep(self.traffic.pace.step_s)
             return
         fix = {
@@ -505,7 +505,7 @@ class Trip:
             "longitude_udeg": point.longitude_udeg,
             "speed_mm_s": 8_000 + self.number % 900,
         }
-        await self.traffic.say(self.truck.id, ground.name, "escort.position", self.mrn, {"fix": fix})
+        await self.traffic.submit(self.truck.id, ground.name, "escort.position", self.mrn, {"fix": fix})
         await asyncio.sleep(self.traffic.pace.step_s)
 
     async def _to_the_border(self) -> None:
@@ -524,7 +524,7 @@ class Trip:
         if reported["truck_ms"] is None and self.traffic.speaking is not None:
             await self._report_border_arrival(self.traffic.speaking)
         elif reported["truck_ms"] is None:
-            await self.traffic.say(self.truck.id, self.home.name, "escort.reach_border", self.mrn, {})
+            await self.traffic.submit(self.truck.id, self.home.name, "escort.reach_border", self.mrn, {})
         if self.traffic.through_lane is not None:
             await self.offer()
         elif reported["gate_ms"] is None:
@@ -535,7 +535,7 @@ class Trip:
         point = positions_along(self.route.points, POSITIONS)[POSITIONS // 2]
         record = await self._record()
         while record["state"] == "started" and record["at_border"]["truck_ms"] is None:
-            speaking.say(self.truck.id, self.mrn, point.latitude_udeg, point.longitude_udeg, at_border=True)
+            speaking.publish(self.truck.id, self.mrn, point.latitude_udeg, point.longitude_udeg, at_border=True)
             await asyncio.sleep(POLL_S)
             record = await self._record()
 
@@ -569,11 +569,11 @@ class Trip:
             numbers = [each["number"] for each in findings if each["authority"] == finder.name]
             answer = {"findings": numbers, "verdict": "misread", "reason": "checked"}
             self.turn = 0
-            await self.traffic.say(finder.officer, finder.name, "escort.answer", self.mrn, answer)
+            await self.traffic.submit(finder.officer, finder.name, "escort.answer", self.mrn, answer)
         else:
             seals = [new_seal(self._seal(3 + self.rng.randrange(7), None))]
             payload = {"seals": seals, "note": "Goods found complete, sealed anew"}
-            await self.traffic.say(side.officer, side.name, "escort.resume", self.mrn, payload)
+            await self.traffic.submit(side.officer, side.name, "escort.resume", self.mrn, payload)
 
     async def offer(self) -> None:
         if self.traffic.through_lane is not None:
@@ -628,7 +628,7 @@ class Trip:
             now_ms = int(self.traffic.now_s() * 1000)
             times_ms = [each["terms"]["happened_ms"] for each in proposed.values()] or [now_ms]
             kind, terms = "escort.rule", {"result": "handed_over", "happened_ms": times_ms[0]}
-        await self.traffic.say(side.officer, side.name, kind, self.mrn, {**terms, "reason": "checked"})
+        await self.traffic.submit(side.officer, side.name, kind, self.mrn, {**terms, "reason": "checked"})
 
     async def unload(self) -> None:
         unload = {"as_declared": True, "seals": (await self._weighing())["seals"]}
@@ -645,7 +645,7 @@ class Trip:
 
     async def _unload_with_difference(self, unload: Mapping[str, Any]) -> None:
         """Goods that are not as declared raise a finding, which an officer answers before the discharge."""
-        sign = partial(self.traffic.say, self.partner.officer, self.partner.name)
+        sign = partial(self.traffic.submit, self.partner.officer, self.partner.name)
         reason = {"reason_code": "quantity_differs"}
         await sign("escort.unload", self.mrn, unload)
         numbers = [each["number"] for each in (await self._record())["finding_details"] if each["open"]]

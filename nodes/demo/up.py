@@ -264,7 +264,7 @@ async def _upload_photos(history: RecordedTraffic, clients: dict[str, AsyncClien
         await upload_photo(clients[authority], picture(name, text), statement_id)
 
 
-async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.Event) -> None:
+async def stay_up(options: UpOptions, print_line: Callable[[str], None], stop: asyncio.Event) -> None:
     """Start the network, print its addresses, and run traffic. Shut down as soon as `stop` is set, even while starting.
 
     Raises CheckFailed if it cannot start.
@@ -272,16 +272,16 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
     root = options.keep.resolve() if options.keep is not None else Path(tempfile.mkdtemp(prefix="comity-up-"))
     root.mkdir(parents=True, exist_ok=True)
 
-    def say_until_stopped(line: str) -> None:
+    def print_until_stopped(line: str) -> None:
         if not stop.is_set():  # cancelled trips would report that they no longer wait
-            say(line)
+            print_line(line)
 
-    serving = asyncio.create_task(_serve(root, options, say_until_stopped))
+    serving = asyncio.create_task(_serve(root, options, print_until_stopped))
     stopped = asyncio.create_task(stop.wait())
     try:
         await asyncio.wait([serving, stopped], return_when=asyncio.FIRST_COMPLETED)
         if not serving.done():
-            say("Ending.")
+            print_line("Ending.")
     finally:
         await _cancel([serving, stopped])
         if options.keep is None:
@@ -296,12 +296,12 @@ async def _cancel(tasks: Sequence[asyncio.Task[Any]]) -> None:
     await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def _serve(root: Path, options: UpOptions, say: Callable[[str], None]) -> None:
+async def _serve(root: Path, options: UpOptions, print_line: Callable[[str], None]) -> None:
     """Run the network and its traffic until cancelled."""
-    say("Two authorities start, each with its validators and a gateway.")
-    changed = (lambda _: None) if options.quiet else _teller(say)
+    print_line("Two authorities start, each with its validators and a gateway.")
+    changed = (lambda _: None) if options.quiet else _counts_printer(print_line)
     if options.history_days and not (root / "network").exists():
-        say(f"They first verify and execute {options.history_days} days of simulated traffic.")
+        print_line(f"They first verify and execute {options.history_days} days of simulated traffic.")
     starting = demonstration(
         root,
         options.pace,
@@ -312,30 +312,30 @@ async def _serve(root: Path, options: UpOptions, say: Callable[[str], None]) -> 
         _routine=partial(is_left_to_routine, has_clerks=options.clerks),
     )
     async with starting as started:
-        _announce(root, started, say)
-        helpers = [asyncio.create_task(report_ended_servers(started.running, started._bridge_processes, say))]
+        _announce(root, started, print_line)
+        helpers = [asyncio.create_task(report_ended_servers(started.running, started._bridge_processes, print_line))]
         if options.clerks and not started.obstacle:
             helpers.append(asyncio.create_task(Clerks(started.traffic, started.clients).run()))
         try:
             if started.obstacle:
-                say(f"There is no traffic, because {started.obstacle}. Then start this command again.")
+                print_line(f"There is no traffic, because {started.obstacle}. Then start this command again.")
                 await asyncio.Event().wait()
             await _run_traffic(root, started)
         finally:
             await _cancel(helpers)
 
 
-def _announce(root: Path, started: DemoNetwork, say: Callable[[str], None]) -> None:
+def _announce(root: Path, started: DemoNetwork, print_line: Callable[[str], None]) -> None:
     contexts = write_contexts(root, started.scenario, started.running)
     for name in started.clients:
-        say(f"\n{started.scenario.authority(name).title}")
+        print_line(f"\n{started.scenario.authority(name).title}")
         entrances = [(title, started.entrance(name, role)) for role, title in ROLES]
         for title, address in (*entrances, *interfaces(started.running, name)):
-            say(f"  {title:<13} {address}")
-    say("\nOpen a role's address in a browser and press the button. Two browsers show both sides.")
+            print_line(f"  {title:<13} {address}")
+    print_line("\nOpen a role's address in a browser and press the button. Two browsers show both sides.")
     for line in advice_on_commands(contexts):
-        say(line)
-    say("Ctrl-C ends all of it.")
+        print_line(line)
+    print_line("Ctrl-C ends all of it.")
 
 
 async def _run_traffic(root: Path, started: DemoNetwork) -> None:
@@ -346,16 +346,18 @@ async def _run_traffic(root: Path, started: DemoNetwork) -> None:
     await (run_through_lanes(root, started.running, started.traffic) if has_lanes else started.traffic.run())
 
 
-def _teller(say: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
+def _counts_printer(print_line: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
     """Print a line whenever a case waits for an officer, or something fails."""
-    told = TrafficCounts()
+    printed = TrafficCounts()
 
     def tell(counts: TrafficCounts) -> None:
-        if counts.waiting != told.waiting:
-            say(f"{time.strftime('%H:%M:%S')}  waiting for an officer: {counts.waiting}; crossed: {counts.crossed}")
-        if counts.trouble and counts.trouble != told.trouble:
-            say(f"{time.strftime('%H:%M:%S')}  {counts.trouble}")
-        told.waiting, told.trouble = counts.waiting, counts.trouble
+        if counts.waiting != printed.waiting:
+            print_line(
+                f"{time.strftime('%H:%M:%S')}  waiting for an officer: {counts.waiting}; crossed: {counts.crossed}"
+            )
+        if counts.trouble and counts.trouble != printed.trouble:
+            print_line(f"{time.strftime('%H:%M:%S')}  {counts.trouble}")
+        printed.waiting, printed.trouble = counts.waiting, counts.trouble
 
     return tell
 
@@ -414,13 +416,13 @@ async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traff
         authority = scenario.authority(participant.authority)
         payload = {"key": keys[participant.id].public.cose_key, **scenario.enrolment_of(participant)}
         try:
-            await traffic.say(authority.registrar, authority.name, "registry.enrol", participant.id, payload)
+            await traffic.submit(authority.registrar, authority.name, "registry.enrol", participant.id, payload)
         except RejectedStatement as error:
             if error.outcome != "participant_already_enrolled":
                 raise
 
     for side in scenario.authorities if is_new else ():
-        await traffic.say(side.registrar, side.name, "registry.require_steps", side.registrar, STEPS_REQUIRED)
+        await traffic.submit(side.registrar, side.name, "registry.require_steps", side.registrar, STEPS_REQUIRED)
     registrars = {authority.registrar for authority in scenario.authorities}
     await asyncio.gather(*(one(each) for each in scenario.participants.values() if each.id not in registrars))
 
@@ -429,7 +431,7 @@ async def _start_documents(network: Network, traffic: TrafficGenerator) -> None:
     """Publish the envelope keys and enrol the gateways' copiers, unless an earlier run has done so."""
     for authority, kind, subject, payload in document_statements(network):
         try:
-            await traffic.say(f"{authority}/registrar", authority, kind, subject, payload)
+            await traffic.submit(f"{authority}/registrar", authority, kind, subject, payload)
         except RejectedStatement as error:
             if error.outcome not in ("participant_already_enrolled", "envelope_key_already_published"):
                 raise
@@ -486,7 +488,7 @@ async def _enrol_visitors(
                     payload |= _make_room(await ask(f"/v1/participants/{asked['participant']}"))
                 kind = "registry.rotate" if joins_firm else "registry.enrol"
                 with contextlib.suppress(ClientError):  # the visitor retries, or sees the reason
-                    await traffic.say(registrar, authority, kind, asked["participant"], payload)
+                    await traffic.submit(registrar, authority, kind, asked["participant"], payload)
                     traffic.welcome(authority, asked["participant"], asked["roles"])
 
 
@@ -503,7 +505,7 @@ def run_up(options: UpOptions) -> int:
 
     stop = asyncio.Event()
 
-    def say(line: str) -> None:
+    def print_line(line: str) -> None:
         try:
             console.print(line)
         except (OSError, SystemExit):  # in a task, either would skip the orderly shutdown
@@ -513,7 +515,7 @@ def run_up(options: UpOptions) -> int:
         for number in ending_signals():
             asyncio.get_running_loop().add_signal_handler(number, stop.set)
         with on_closed_output(stop.set):
-            await stay_up(options, say, stop)
+            await stay_up(options, print_line, stop)
 
     try:
         asyncio.run(run())

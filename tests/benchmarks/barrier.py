@@ -107,9 +107,9 @@ async def _record_past(cast, count):
 
 async def _deliver(cast, truck):
     seals = [{"id": seal, "state": "intact"} for seal in truck.marks["seals"]]
-    await cast.say(trucks.TERMINAL, "escort.arrive", truck.mrn, {})
+    await cast.submit(trucks.TERMINAL, "escort.arrive", truck.mrn, {})
     unloading = {"as_declared": True, "seals": seals, "mass_g": GROSS_KG * 1000}
-    await cast.say(trucks.CN_SYSTEM, "escort.unload", truck.mrn, unloading)
+    await cast.submit(trucks.CN_SYSTEM, "escort.unload", truck.mrn, unloading)
 
 
 async def measure_shuttle(count, past_trips, folder):

@@ -99,7 +99,7 @@ class _Collector(TrafficGenerator):
         super().__init__(*arguments)
         self.raws: list[bytes] = []
 
-    async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
+    async def submit(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
         statement = self.sign(who, kind, subject, payload)
         self.raws.append(statement.raw)
         return statement.id_hex
@@ -107,7 +107,7 @@ class _Collector(TrafficGenerator):
     async def photographed(
         self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
     ) -> None:
-        await self.say(who, ground, kind, subject, {**payload, "photo_sha256": bytes(32)})
+        await self.submit(who, ground, kind, subject, {**payload, "photo_sha256": bytes(32)})
 
 
 def _point(trip: Trip, number: int) -> Any:

@@ -54,7 +54,7 @@ async def measure(count, folder):
         for number in range(LANES):
             who, signs, key = f"kz/bakhty/exit-{number}", trucks.SIGNS[trucks.EXIT], PrivateKey.generate()
             cast.keys[who], enrolment = key, {"roles": ["terminal"], "key": key.public.cose_key, "steps": [*signs]}
-            await cast.say(f"{trucks.KZ}/registrar", "registry.enrol", who, enrolment)
+            await cast.submit(f"{trucks.KZ}/registrar", "registry.enrol", who, enrolment)
             lanes.append(await stack.enter_async_context(devices.running_lane(cast, who, signs, folder / str(number))))
         officer = cast.client(f"{trucks.KZ}/officer")
         screens = [asyncio.create_task(watch(officer, switch, POLL_S * at / SCREENS)) for at in range(SCREENS)]

@@ -128,7 +128,7 @@ async def lane(started: DemoNetwork, folder: Path, name: str) -> AsyncIterator[L
     home, key = started.scenario.authorities[0], new_key(folder)
     who = f"kz/terminal/{name}"
     enrolled = c.with_steps({"key": key.public.cose_key, "roles": ["terminal"]})
-    await started.traffic.say(home.registrar, home.name, "registry.enrol", who, enrolled)
+    await started.traffic.submit(home.registrar, home.name, "registry.enrol", who, enrolled)
     found = Lane(name, free_port())
     servers = [await asyncio.start_server(each, "127.0.0.1", 0) for each in (found.weighbridge, found.barrier)]
     weighbridge, barrier = (server.sockets[0].getsockname()[1] for server in servers)

@@ -93,7 +93,7 @@ async def test_the_trailer_of_an_alarm_that_was_closed_in_an_outage_is_stopped_e
         cast = site.casts[0]
         key = cast.keys[SECOND_EXIT] = PrivateKey.generate()
         enrolment = {"roles": ["terminal"], "key": key.public.cose_key, "steps": [*SIGNS[EXIT]]}
-        await cast.say(f"{KZ}/registrar", "registry.enrol", SECOND_EXIT, enrolment)
+        await cast.submit(f"{KZ}/registrar", "registry.enrol", SECOND_EXIT, enrolment)
         loaded = await started_truck(cast, 1)
         # The other lane uses only the second gateway. The alarm's lane keeps no passes, so it knows of no trailer.
         other = await stack.enter_async_context(site.lane(SECOND_EXIT, "other", site.gateways[1:], portal="optional"))
@@ -113,8 +113,8 @@ async def test_the_trailer_of_an_alarm_that_was_closed_in_an_outage_is_stopped_e
 
         # Nothing but the trailer's hold is left to stop it: its finding is answered, and it moves to a new trip.
         answer = {"findings": [finding["number"]], "verdict": "confirmed", "reason_code": "inspection"}
-        await cast.say(OFFICER, "escort.answer", loaded.mrn, answer)
-        await cast.say(OFFICER, "escort.amend", loaded.mrn, {"trailer": "KZ/77NEW02", "reason_code": "data_error"})
+        await cast.submit(OFFICER, "escort.answer", loaded.mrn, answer)
+        await cast.submit(OFFICER, "escort.amend", loaded.mrn, {"trailer": "KZ/77NEW02", "reason_code": "data_error"})
         site.gateways[0].kill()
         moved = await start_with_trailer(site.casts[1], 2, loaded.marks["trailer"])
         assert moved.marks["plate"] != loaded.marks["plate"]
@@ -145,5 +145,5 @@ async def release_harmless_truck(gateway, lane, truck):
 
 async def start_with_trailer(cast, number, trailer):
     truck = await started_truck(cast, number)
-    await cast.say(OFFICER, "escort.amend", truck.mrn, {"trailer": trailer, "reason_code": "data_error"})
+    await cast.submit(OFFICER, "escort.amend", truck.mrn, {"trailer": trailer, "reason_code": "data_error"})
     return Truck(truck.mrn, truck.marks | {"trailer": trailer})

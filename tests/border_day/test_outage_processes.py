@@ -107,7 +107,7 @@ async def test_a_truck_crosses_a_cut_link_and_a_light_one_does_not(tmp_path):
         )
         seals = [{"id": each, "state": "intact"} for each in honest.marks["seals"]]
         unloaded = {"as_declared": True, "seals": seals, "mass_g": GROSS_KG * 1000}
-        await cast.say(CN_SYSTEM, "escort.unload", honest.mrn, unloaded)
+        await cast.submit(CN_SYSTEM, "escort.unload", honest.mrn, unloaded)
         (tmp_path / "a.crossing").write_bytes(await client.certificate(honest.mrn))
     assert "not running" in command("passes", files[0]).stderr
     policy = str(ledger.network.authorities[0].policy)

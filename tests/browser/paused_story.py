@@ -19,7 +19,7 @@ async def add_browser_key(corridor, party):
     client = corridor.client(registrar)
     for asked in (await client._run(client._driver.queried("/v1/enrolments", {})))["asked"]:
         if asked["participant"] == party:
-            await corridor.say(registrar, "registry.rotate", party, {"key": bytes.fromhex(asked["key"])})
+            await corridor.submit(registrar, "registry.rotate", party, {"key": bytes.fromhex(asked["key"])})
 
 
 async def record_and_pause(corridor, stage, *arguments, **options):

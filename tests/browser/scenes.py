@@ -32,7 +32,7 @@ def address(*parts: str) -> str:
 
 def say(corridor: RunningDemo, who: str, kind: str, subject: str, payload: dict[str, Any]) -> str:
     """Sign a statement as a participant of the demonstration, and wait until it is final."""
-    return corridor.do(corridor.running.traffic.say(who, CN if who.startswith("cn") else KZ, kind, subject, payload))
+    return corridor.do(corridor.running.traffic.submit(who, CN if who.startswith("cn") else KZ, kind, subject, payload))
 
 
 @contextmanager

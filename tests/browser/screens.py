@@ -106,7 +106,7 @@ def recall_screens(corridor: RunningDemo) -> dict[str, str]:
     with Client(url, signer=signer) as client:
         client.put_attachment(RECALL_LIST.media_type, reviewed)
     opening = opening_note(scale, "It read low", hashlib.sha256(reviewed).digest())
-    recall = corridor.do(corridor.running.traffic.say(officer, KZ, "registry.note", scale, opening))
+    recall = corridor.do(corridor.running.traffic.submit(officer, KZ, "registry.note", scale, opening))
     scenes.say(corridor, officer, "escort.note", first.mrn, recalling_note(recall, first.mrn))
     return {
         "recalled-scale": address("participant", scale),

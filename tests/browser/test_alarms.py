@@ -27,7 +27,7 @@ def alarm_at_lane(corridor, folder, trip, number, portal):
     key = network.keys[who] = PrivateKey.generate()
     cast = Participants(network.running, network.keys, folder)
     enrolment = {"roles": ["terminal"], "key": key.public.cose_key, "steps": ["offer"]}
-    corridor.do(cast.say(f"{KZ}/registrar", "registry.enrol", who, enrolment))
+    corridor.do(cast.submit(f"{KZ}/registrar", "registry.enrol", who, enrolment))
     lane = running_lane(cast, who, ["offer"], folder / f"Exit {number}", portal=portal)
     with entered(corridor, aclosing(cast), lane) as (_, devices):
         record = corridor.record(trip)

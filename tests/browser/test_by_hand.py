@@ -116,7 +116,9 @@ def countersign(page, shown):
 def test_a_programs_ruling_that_nothing_was_removed_is_countersigned_in_the_same_terms(computers, corridor):
     trip = corridor.offered()
     terms = {"result": "handed_over", "happened_ms": int(time.time() * 1000), "goods_g": trip.mass_g, "removed": []}
-    corridor.do(trip.traffic.say("kz-kgd/officer", "kz-kgd", "escort.rule", trip.mrn, {**terms, "reason": "checked"}))
+    corridor.do(
+        trip.traffic.submit("kz-kgd/officer", "kz-kgd", "escort.rule", trip.mrn, {**terms, "reason": "checked"})
+    )
     cn = computers.enter(corridor, authority=CN)
 
     go(cn, address("sign", "escort.rule", trip.mrn))

@@ -91,7 +91,7 @@ def test_a_declarant_corrects_a_file_attaches_an_invoice_signs_amends_and_copies
     sign(page)
     assert documents(corridor, ucr)["cmr.pdf"] == b"%PDF-1.7 the waybill"
 
-    corridor.do(corridor.running.traffic.say(f"{KZ}/system", KZ, "declaration.register", ucr, {}))
+    corridor.do(corridor.running.traffic.submit(f"{KZ}/system", KZ, "declaration.register", ucr, {}))
     go(page, f"#/amend/{ucr}")
     expect(page.locator("[name='content.value.amount']")).to_have_value("5,200")
     page.fill("[name='content.goods.1.mass_g']", "950")

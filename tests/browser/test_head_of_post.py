@@ -52,7 +52,7 @@ def test_the_head_of_a_post_sees_the_border_and_follows_each_figure_to_its_entry
 
 
 def test_mirror_statistics_name_the_goods_and_do_not_call_a_pending_decision_a_difference(corridor, computers):
-    say, declarant = corridor.running.traffic.say, "kz/abai-agro"
+    say, declarant = corridor.running.traffic.submit, "kz/abai-agro"
     goods = [{"hs": "040900", "description": "=1+1", "mass_g": 2_500_000}]
     content = {"consignor": "A", "consignee": "B", "origin": "KZ", "destination": "CN", "gross_mass_g": 3_000_000}
     lodging = {"home": KZ, "partner": "cn-gacc", "content": {**content, "containers": [], "goods": goods}}

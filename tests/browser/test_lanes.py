@@ -22,7 +22,7 @@ def test_a_misread_plate_at_a_real_bridge_is_settled_by_keyboard(corridor, compu
     key = network.keys[who] = PrivateKey.generate()
     cast, trip = Participants(network.running, network.keys, tmp_path), at_the_border(corridor, "CN/新G52317", "cn")
     corridor.do(
-        cast.say(
+        cast.submit(
             f"{KZ}/registrar",
             "registry.enrol",
             who,

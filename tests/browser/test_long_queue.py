@@ -22,7 +22,7 @@ def newest(corridor):
     async def lodge_ten(first):
         ucrs = [f"KZ26-WAITING-{number:03}" for number in range(first, first + 10)]
         traffic = corridor.running.traffic
-        await asyncio.gather(*(traffic.say(DECLARANT, KZ, "declaration.lodge", ucr, payload) for ucr in ucrs))
+        await asyncio.gather(*(traffic.submit(DECLARANT, KZ, "declaration.lodge", ucr, payload) for ucr in ucrs))
 
     for first in range(0, WAITING, 10):
         corridor.do(lodge_ten(first))

@@ -71,7 +71,7 @@ class People:
             page.click("#try")
         key = {"key": bytes.fromhex(asked.value.post_data_json["key"])}
         kind, payload = ("rotate", key) if participant in border.keys else ("enrol", key | {"roles": [role]})
-        enrolling = border.say(f"{side}/registrar", f"registry.{kind}", participant, payload)
+        enrolling = border.submit(f"{side}/registrar", f"registry.{kind}", participant, payload)
         asyncio.run_coroutine_threadsafe(enrolling, self.loop).result()
         settled(page)
         yield page

@@ -287,7 +287,7 @@ def test_a_photo_is_signed_as_the_other_side_will_see_it_or_not_at_all(computers
 
 def test_dangerous_goods_are_named_with_their_truck_and_the_page_prints(computers, corridor, monkeypatch):
     trip, traffic = corridor.trip(), corridor.running.traffic
-    plain_say = traffic.say
+    plain_say = traffic.submit
 
     async def with_petrol(who, ground, kind, subject, payload):
         if kind == "declaration.lodge":
@@ -295,7 +295,7 @@ def test_dangerous_goods_are_named_with_their_truck_and_the_page_prints(computer
         return await plain_say(who, ground, kind, subject, payload)
 
     with monkeypatch.context() as lodging:
-        lodging.setattr(traffic, "say", with_petrol)
+        lodging.setattr(traffic, "submit", with_petrol)
         corridor.on_the_road(trip)
     page = computers.enter(corridor, color_scheme="dark")
     go(page, address("movement", trip.mrn))

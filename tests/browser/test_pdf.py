@@ -179,12 +179,12 @@ def lodged_in_the_console(corridor, page, trip, monkeypatch):
     page.click("[data-add='content.containers']")
     page.fill("[name='content.containers.0']", trip.container)
     sign(page)
-    say = trip.traffic.say
+    say = trip.traffic.submit
 
     async def unless_lodging(who, side, kind, *more, **options):
         return None if kind == "declaration.lodge" else await say(who, side, kind, *more, **options)
 
-    monkeypatch.setattr(trip.traffic, "say", unless_lodging)
+    monkeypatch.setattr(trip.traffic, "submit", unless_lodging)
     corridor.on_the_road(trip)
 
 

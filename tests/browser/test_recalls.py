@@ -150,7 +150,7 @@ def test_a_second_attempt_does_not_hold_a_truck_that_a_colleague_has_cleared(cor
 
     (recalling,) = corridor.record(cleared)["notes"]
     result = citing_note(recalling["sha256"], settles=bytes.fromhex(recalling["statement"]), result="satisfactory")
-    corridor.do(corridor.running.traffic.say(f"{KZ}/officer", KZ, "escort.note", cleared.mrn, result))
+    corridor.do(corridor.running.traffic.submit(f"{KZ}/officer", KZ, "escort.note", cleared.mrn, result))
     page.click("[data-sign]")
     expect(page.locator("#recalled")).to_be_visible()
     go(page, "#/decide")
@@ -162,7 +162,7 @@ def test_a_marked_note_that_belongs_to_no_recall_is_settled_like_any_other(corri
     trip = corridor.trip()
     corridor.crossed(trip)
     note = recalling_note("00" * 32, trip.mrn) | {"note": "Marked by hand"}
-    corridor.do(corridor.running.traffic.say(f"{KZ}/officer", KZ, "escort.note", trip.mrn, note))
+    corridor.do(corridor.running.traffic.submit(f"{KZ}/officer", KZ, "escort.note", trip.mrn, note))
     page = computers.enter(corridor)
     go(page, f"#/sign/escort.note/{trip.mrn}")
     expect(page.locator("[name=settles]")).to_contain_text("Marked by hand")
@@ -171,7 +171,7 @@ def test_a_marked_note_that_belongs_to_no_recall_is_settled_like_any_other(corri
 def test_a_recall_whose_file_is_absent_can_be_acknowledged(corridor, computers):
     suspect = f"{KZ}/system"
     note = opening_note(suspect, "A stolen key", bytes(32))
-    corridor.do(corridor.running.traffic.say(f"{CN}/officer", CN, "registry.note", suspect, note))
+    corridor.do(corridor.running.traffic.submit(f"{CN}/officer", CN, "registry.note", suspect, note))
     page = computers.enter(corridor)
     go(page, f"#/participant/{suspect}")
     page.locator("#notes a").click()

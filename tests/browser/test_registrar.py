@@ -133,7 +133,7 @@ def test_an_agency_gets_its_kinds_at_enrolment_and_is_offered_only_those(corrido
         raise Unreachable("the demonstration's registrar, who enrols everybody, is out")
 
     with monkeypatch.context() as patched:
-        patched.setattr(corridor.running.traffic, "say", absent)
+        patched.setattr(corridor.running.traffic, "submit", absent)
         agency = computers.open(f"{corridor.running.console(KZ)}#try=agency&as={who}&name=Plant+Health")
         agency.click("#try")
         registrar.click(f"[data-enrol='{who}']")
@@ -188,7 +188,7 @@ def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor
     async def absent(*_):
         raise Unreachable("the demonstration's registrar, who enrols everybody, is out")
 
-    monkeypatch.setattr(corridor.running.traffic, "say", absent)
+    monkeypatch.setattr(corridor.running.traffic, "submit", absent)
     # The second request claims another role, which an existing participant must not get.
     for role, text in (("customs.officer", "Customs officer"), (REGISTRAR, "Already enrolled")):
         key = PrivateKey.generate(ES256).public
@@ -246,14 +246,14 @@ def test_a_version_that_the_validators_lack_cannot_be_approved(corridor, compute
 
 def ask_for_enrolment(corridor, monkeypatch, who, role):
     """Send a request, which the demonstration's own registrar then leaves alone."""
-    say_now = corridor.running.traffic.say
+    say_now = corridor.running.traffic.submit
 
     async def unless_about_it(signer, side, kind, subject, payload):
         if subject == who and "valid_until_ms" in payload:
             raise Unreachable("the demonstration's registrar is out")
         return await say_now(signer, side, kind, subject, payload)
 
-    monkeypatch.setattr(corridor.running.traffic, "say", unless_about_it)
+    monkeypatch.setattr(corridor.running.traffic, "submit", unless_about_it)
     request = {"participant": who, "key": PrivateKey.generate(ES256).public.cose_key.hex(), "roles": [role]}
     httpx.post(f"{corridor.running.running.url(KZ)}/v1/enrolments", json=request).raise_for_status()
 

@@ -201,9 +201,9 @@ class _CustomStoryBuilder:
             return
         for word in SHORTHANDS.get(told.do, (told.do,) if told.do else ()):
             event, _, by = word.partition(" ")
-            self._say(told, event, told.by or by)
+            self._add_statement(told, event, told.by or by)
 
-    def _say(self, told: CustomStep, event: str, by: str) -> None:
+    def _add_statement(self, told: CustomStep, event: str, by: str) -> None:
         kind = event if "." in event else f"{self.contract_of(event)}.{event}"
         if kind not in SCHEMAS:
             raise ValueError(

@@ -83,9 +83,9 @@ async def bring_chinese_freight(corridor: Corridor) -> None:
         ]
         require(waiting == [TOMATOES], f"expected only a task about {TOMATOES}, got {waiting}")
         naming = {"number": destruction, "movements": [corridor.mrns[_SPOILT]]}
-        await corridor.say(KZ_OFFICER, "declaration.assign_import", TOMATOES, naming)
+        await corridor.submit(KZ_OFFICER, "declaration.assign_import", TOMATOES, naming)
         refusal = {"number": destruction, "reason_code": "health"}
-        await corridor.say(KZ_OFFICER, "declaration.cancel_import", TOMATOES, refusal)
+        await corridor.submit(KZ_OFFICER, "declaration.cancel_import", TOMATOES, refusal)
         step.summary = f"An officer recorded that the tomatoes of {_SPOILT.name} are refused"
     await record_verdicts(corridor, "destroyed", TOMATO_TRUCKS, not_in_order=[_SPOILT])
 

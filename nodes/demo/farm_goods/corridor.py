@@ -40,7 +40,7 @@ class Corridor(Participants):
         self, outcome: str, who: str, kind: str, subject: str, payload: Mapping[str, Any]
     ) -> None:
         try:
-            await self.say(who, kind, subject, payload)
+            await self.submit(who, kind, subject, payload)
         except RejectedStatement as error:
             require(error.outcome == outcome, f"{kind}: expected {outcome}, got {error.outcome}")
             return
@@ -51,9 +51,9 @@ class Corridor(Participants):
     async def issue(self, who: str, document: DocumentNumber, recognised_by: str = "", **fields: Any) -> str:
         """Issue a document, have it recognised if `recognised_by` is given, and return its id."""
         payload = {"number": document.number, "partner": partner_of(self.side_of(who)), **fields}
-        await self.say(who, "document.issue", document.id, payload)
+        await self.submit(who, "document.issue", document.id, payload)
         if recognised_by:
-            await self.say(recognised_by, "document.recognise", document.id, FIRST_VERSION)
+            await self.submit(recognised_by, "document.recognise", document.id, FIRST_VERSION)
         return document.id
 
     async def document(self, document: str) -> dict[str, Any]:
@@ -88,8 +88,8 @@ class Corridor(Participants):
         await self.accept(home.name, ucr)
 
     async def accept(self, home: str, ucr: str) -> None:
-        await self.say(f"{home}/system", "declaration.register", ucr)
-        await self.say(f"{home}/system", "declaration.accept", ucr, {"number": self.national_number(home)})
+        await self.submit(f"{home}/system", "declaration.register", ucr)
+        await self.submit(f"{home}/system", "declaration.accept", ucr, {"number": self.national_number(home)})
 
     async def lacking(self, trader: str, ucr: str) -> list[str]:
         """Return the kinds of document that a declarant is told are lacking."""
@@ -97,10 +97,10 @@ class Corridor(Participants):
         return [each["kind"] for each in coverage["kinds"] if each["problems"]]
 
     async def release(self, home: str, ucr: str) -> None:
-        await self.say(f"{home}/system", "declaration.release", ucr, FIRST_VERSION)
+        await self.submit(f"{home}/system", "declaration.release", ucr, FIRST_VERSION)
 
     async def recognise(self, partner: str, ucr: str) -> None:
-        await self.say(f"{partner}/system", "declaration.recognise", ucr, ordinary_recognition(self.run.scenario))
+        await self.submit(f"{partner}/system", "declaration.recognise", ucr, ordinary_recognition(self.run.scenario))
 
     # Trucks. The connectors plan, start and unload them.
 
@@ -112,7 +112,7 @@ class Corridor(Participants):
             "manned": True,
             "receiver": truck.receiver,
         }
-        await self.say(truck.carrier, "trip.request", truck.name, terms)
+        await self.submit(truck.carrier, "trip.request", truck.name, terms)
 
     async def until_planned(self, truck: Truck) -> None:
         request = await eventually(
@@ -132,13 +132,15 @@ class Corridor(Participants):
         """Load and seal a planned truck, and wait for its start."""
         mrn = self.mrns[truck]
         yard = yard_of(truck.departure)
-        await self.say(yard, "escort.load", mrn, {"containers": [], "mass_g": TARE_G + truck.goods_g, "tare_g": TARE_G})
+        await self.submit(
+            yard, "escort.load", mrn, {"containers": [], "mass_g": TARE_G + truck.goods_g, "tare_g": TARE_G}
+        )
         seals = [{"id": f"HS{next(self._serials):08}", "class": "H"}]
-        await self.say(yard, "escort.seal", mrn, {"seals": seals, "photo": picture("seal", mrn)})
+        await self.submit(yard, "escort.seal", mrn, {"seals": seals, "photo": picture("seal", mrn)})
         await self.until_state(truck, "started")
 
     async def reach_border(self, truck: Truck) -> None:
-        await self.say(lane_of(truck.departure), "escort.reach_border", self.mrns[truck])
+        await self.submit(lane_of(truck.departure), "escort.reach_border", self.mrns[truck])
 
     async def offer(self, truck: Truck) -> None:
         await self._read(lane_of(truck.departure), "offer", truck, photo=picture("gate", truck.name))
@@ -147,7 +149,7 @@ class Corridor(Participants):
         """Take a truck that has been offered across the border, weigh it out, and wait for its discharge."""
         destination = partner_of(truck.departure)
         await self._read(lane_of(destination), "accept", truck)
-        await self.say(yard_of(destination), "escort.arrive", self.mrns[truck])
+        await self.submit(yard_of(destination), "escort.arrive", self.mrns[truck])
         await self._read(yard_of(destination), "read", truck, tare_g=TARE_G)
         await self.until_state(truck, "discharged")
 
@@ -158,10 +160,10 @@ class Corridor(Participants):
         seals = [{"id": seal["id"], "state": "intact"} for seal in (await self.movement(truck))["seals"]]
         onward = {"country": country, "number": self.national_number(destination)}
         payload = {"seals": seals, "mass_g": TARE_G + truck.goods_g, "onward": onward}
-        await self.say(f"{destination}/system", "escort.forward", self.mrns[truck], payload)
+        await self.submit(f"{destination}/system", "escort.forward", self.mrns[truck], payload)
 
     async def _read(self, terminal: str, event: str, truck: Truck, **more: Any) -> None:
         """Send a reading that finds the truck as it was loaded."""
         seals = [{"id": seal["id"], "state": "intact"} for seal in (await self.movement(truck))["seals"]]
         reading = {"vehicle": truck.vehicle, "seals": seals, "mass_g": TARE_G + truck.goods_g, **more}
-        await self.say(terminal, f"escort.{event}", self.mrns[truck], reading)
+        await self.submit(terminal, f"escort.{event}", self.mrns[truck], reading)

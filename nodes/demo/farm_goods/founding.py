@@ -85,8 +85,8 @@ async def _require_documents(corridor: Corridor) -> None:
     ]
     proposal = f"{KZ}/farm-goods"
     payload = {"title": "Documents for grain, oilseeds, meat and fruit", "changes": changes}
-    statement = await corridor.say(f"{KZ}/registrar", "governance.propose", proposal, payload)
-    await corridor.say(f"{CN}/registrar", "governance.approve", proposal, {"proposal": bytes.fromhex(statement)})
+    statement = await corridor.submit(f"{KZ}/registrar", "governance.propose", proposal, payload)
+    await corridor.submit(f"{CN}/registrar", "governance.approve", proposal, {"proposal": bytes.fromhex(statement)})
 
 
 def _enrolments() -> Iterator[tuple[str, dict[str, Any]]]:
@@ -112,7 +112,7 @@ async def _enrol(corridor: Corridor) -> None:
         key = corridor.keys.setdefault(name, PrivateKey.generate(EDDSA))
         statements.append((corridor.side_of(name), "registry.enrol", name, {**enrolment, "key": key.public.cose_key}))
     await asyncio.gather(
-        *(corridor.say(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
+        *(corridor.submit(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
     )
 
 
@@ -122,4 +122,4 @@ async def _attest_tare(corridor: Corridor, truck: Truck) -> None:
         (f"{truck.departure}/second-officer", "attest"),
         (f"{partner_of(truck.departure)}/officer", "adopt"),
     ):
-        await corridor.say(officer, f"equipment.{event}", truck.vehicle, {"tare_g": TARE_G})
+        await corridor.submit(officer, f"equipment.{event}", truck.vehicle, {"tare_g": TARE_G})

@@ -108,7 +108,7 @@ async def _issue_ephyto(corridor: Corridor) -> None:
     reader = corridor.client(CN_QUARANTINE)
     original = await eventually("the original in China", lambda: reader.open_original(WHEAT_HEALTH.id, sealed))
     require(original.data == ephyto.read_bytes(), "China's agency reads another file than was issued")
-    await corridor.say(CN_QUARANTINE, "document.recognise", WHEAT_HEALTH.id, FIRST_VERSION)
+    await corridor.submit(CN_QUARANTINE, "document.recognise", WHEAT_HEALTH.id, FIRST_VERSION)
 
 
 async def serve_trusted_first(corridor: Corridor) -> None:

@@ -19,7 +19,9 @@ async def refuse_and_release(corridor: Corridor) -> None:
     steps = corridor.run.steps
     refusal = corridor.import_numbers[_REFUSED]
     with steps.step("refusal", "An officer refuses one truck's wheat") as step:
-        await corridor.say(CN_OFFICER, "declaration.cancel_import", WHEAT, {"number": refusal, "reason_code": "health"})
+        await corridor.submit(
+            CN_OFFICER, "declaration.cancel_import", WHEAT, {"number": refusal, "reason_code": "health"}
+        )
         await _name_trucks(corridor, refusal, [_REFUSED])
         step.summary = f"China refused the wheat of {_REFUSED.name}"
     await record_verdicts(corridor, "refused", WHEAT_TRUCKS, not_in_order=[_REFUSED])
@@ -51,4 +53,4 @@ async def _name_trucks(corridor: Corridor, number: str, trucks: list[Truck]) -> 
     """Answer the queue's question of which trucks stay refused."""
     await _require_task(corridor, number)
     payload = {"number": number, "movements": [corridor.mrns[truck] for truck in trucks]}
-    await corridor.say(CN_OFFICER, "declaration.assign_import", WHEAT, payload)
+    await corridor.submit(CN_OFFICER, "declaration.assign_import", WHEAT, payload)

@@ -50,7 +50,7 @@ async def tell(corridor: Corridor) -> None:
 
 async def _withdraw(corridor: Corridor, goods: str, agency: str, certificate: DocumentNumber) -> None:
     with corridor.run.steps.step(f"withdrawal_{goods}", "An agency withdraws a health certificate") as step:
-        await corridor.say(agency, "document.withdraw", certificate.id, {"reason_code": "health"})
+        await corridor.submit(agency, "document.withdraw", certificate.id, {"reason_code": "health"})
         step.detail = certificate.id
         step.summary = f"The health certificate of the {goods} was withdrawn"
 

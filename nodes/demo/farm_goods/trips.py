@@ -60,7 +60,7 @@ async def plan_the_lot(corridor: Corridor) -> None:
         )
         step.detail = f"{SECOND_CARRIER} was told: {waiting['not_planned']['text']}"
         naming = {"carrier": SECOND_CARRIER, "reason_code": "trader_request"}
-        await corridor.say(GRAIN_TRADER, "declaration.name_carrier", WHEAT, naming)
+        await corridor.submit(GRAIN_TRADER, "declaration.name_carrier", WHEAT, naming)
         for truck in WHEAT_TRUCKS:
             await corridor.until_planned(truck)
         step.summary = f"The connector planned {len(WHEAT_TRUCKS)} trucks, once the exporter had named their carriers"
@@ -116,7 +116,7 @@ async def waive_a_scan(corridor: Corridor) -> None:
         digest = (await corridor.document(scan))["attachments"][0]
         reader = corridor.client(CN_OFFICER)
         await eventually("the image in China", lambda: reader.open_original(scan, digest))
-        await corridor.say(CN_OFFICER, "document.waive", scan, {"mrn": corridor.mrns[scanned], "method": "scan"})
+        await corridor.submit(CN_OFFICER, "document.waive", scan, {"mrn": corridor.mrns[scanned], "method": "scan"})
         await asyncio.gather(*map(cross, WHEAT_TRUCKS))
         await eventually("one waiver in the report", reader.dwell_times, lambda times: _waiver_counts(times) == [1, 4])
         step.detail = f"{scan} relied on; the dwell times compare 1 truck with a waiver and 4 without"
@@ -130,7 +130,7 @@ async def suspend_the_plant(corridor: Corridor) -> None:
         await corridor.until_planned(truck)
         await corridor.depart(truck)
         mrn = corridor.mrns[truck]
-        await corridor.say(
+        await corridor.submit(
             CN_QUARANTINE, "document.suspend_recognition", MEAT_PLANT.id, {"reason": "Residues in a sample"}
         )
         for officer in (KZ_OFFICER, CN_OFFICER):
@@ -139,17 +139,17 @@ async def suspend_the_plant(corridor: Corridor) -> None:
                 partial(corridor.work, officer, "escort"),
                 lambda work: work and work[0]["subject"] == mrn and work[0]["urgent"],
             )
-            await corridor.say(officer, "document.acknowledge", MEAT_PLANT.id)
+            await corridor.submit(officer, "document.acknowledge", MEAT_PLANT.id)
         await corridor.reach_border(truck)
         await corridor.offer(truck)
         stopped = await corridor.movement(truck)
         findings = [each for each in stopped["finding_details"] if each["open"] and each["kind"] == "document"]
         require(stopped["state"] == "held" and len(findings) == 1, f"{mrn} is {stopped['state']}, and was not stopped")
-        await corridor.say(
+        await corridor.submit(
             CN_QUARANTINE, "document.resume_recognition", MEAT_PLANT.id, {"reason": "A second test is clean"}
         )
         answer = {"findings": [findings[0]["number"]], "verdict": "confirmed", "reason": "The plant is approved again"}
-        await corridor.say(KZ_OFFICER, "escort.answer", mrn, answer)
+        await corridor.submit(KZ_OFFICER, "escort.answer", mrn, answer)
         await corridor.finish(truck)
         step.detail = f"{MEAT_PLANT.id}: both sides' officers were alerted; {mrn} was held until China resumed it"
         step.summary = "China suspended a meat plant: its truck was held at the border until the plant was cleared"

@@ -74,7 +74,7 @@ async def enrol(cast: Participants) -> int:
         enrolment = {"roles": [role], "key": key.public.cose_key, **(_terminal(name) if name in ROUND_TRIP else {})}
         statements.append((cast.side_of(name), "registry.enrol", name, enrolment))
     await asyncio.gather(
-        *(cast.say(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
+        *(cast.submit(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
     )
     return len(_ROLES)
 
@@ -95,12 +95,12 @@ async def declare(cast: Participants, scenario: Scenario, number: int) -> tuple[
         "documents": [],
     }
     lodging = {"home": KZ, "partner": CN, "carrier": CARRIER, "content": content, "in_the_open": True}
-    await cast.say(TRADER, "declaration.lodge", ucr, lodging)
-    await cast.say(KZ_SYSTEM, "declaration.register", ucr)
-    await cast.say(KZ_SYSTEM, "declaration.accept", ucr, {"number": f"51804/{today:%d%m%y}/{number:07}"})
-    await cast.say(KZ_SYSTEM, "declaration.release", ucr, {"version": 1})
+    await cast.submit(TRADER, "declaration.lodge", ucr, lodging)
+    await cast.submit(KZ_SYSTEM, "declaration.register", ucr)
+    await cast.submit(KZ_SYSTEM, "declaration.accept", ucr, {"number": f"51804/{today:%d%m%y}/{number:07}"})
+    await cast.submit(KZ_SYSTEM, "declaration.release", ucr, {"version": 1})
     recognition = {**ordinary_recognition(scenario), "number": f"9405{today.year}1{number:09}"}
-    await cast.say(CN_SYSTEM, "declaration.recognise", ucr, recognition)
+    await cast.submit(CN_SYSTEM, "declaration.recognise", ucr, recognition)
     terms = {"vehicle": plate, "trailer": trailer, "declarations": [ucr], "containers": [container]}
     return terms, {"plate": plate, "trailer": trailer, "containers": [container], "seals": [f"HS{number:08}"]}
 
@@ -114,7 +114,7 @@ async def attest(cast: Participants, marks: dict[str, Any]) -> None:
     ):
         await asyncio.gather(
             *(
-                cast.say(officer, f"equipment.{event}", marks[part], {"tare_g": kg * 1000})
+                cast.submit(officer, f"equipment.{event}", marks[part], {"tare_g": kg * 1000})
                 for part, kg in _VEHICLES_KG.items()
             )
         )
@@ -126,5 +126,5 @@ async def request_trip(cast: Participants, reference: str, terms: dict[str, Any]
     async def mrn() -> str:
         return str((await cast.client(CARRIER).record("trip", reference))["record"]["mrn"] or "")
 
-    await cast.say(CARRIER, "trip.request", reference, terms)
+    await cast.submit(CARRIER, "trip.request", reference, terms)
     return await eventually(f"a plan for {reference}", mrn)

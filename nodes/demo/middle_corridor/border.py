@@ -50,17 +50,17 @@ class Border(Participants):
             statements.append((self.side_of(name), "registry.enrol", name, enrolment))
         await self.require_steps()
         await asyncio.gather(
-            *(self.say(f"{side}/registrar", kind, subject, payload) for side, kind, subject, payload in statements)
+            *(self.submit(f"{side}/registrar", kind, subject, payload) for side, kind, subject, payload in statements)
         )
 
     async def release(self, ucr: str, serial: int) -> None:
         """Have a lodged declaration accepted, released and recognised."""
-        await self.say(self.officer, "declaration.register", ucr)
-        await self.say(self.officer, "declaration.accept", ucr, {"number": self._number(self.home.country, serial)})
-        await self.say(self.officer, "declaration.release", ucr, {"version": 1})
+        await self.submit(self.officer, "declaration.register", ucr)
+        await self.submit(self.officer, "declaration.accept", ucr, {"number": self._number(self.home.country, serial)})
+        await self.submit(self.officer, "declaration.release", ucr, {"version": 1})
         recognition = {"version": 1, "reason_code": "checked", "legal_basis": _LEGAL_BASIS}
         number = self._number(self.partner.country, serial)
-        await self.say(self.far_officer, "declaration.recognise", ucr, {**recognition, "number": number})
+        await self.submit(self.far_officer, "declaration.recognise", ucr, {**recognition, "number": number})
 
     def _number(self, country: str, serial: int) -> str:
         national = {"CN": f"9405{self._today.year}0{serial:09}", "KZ": f"51804/{self._today:%d%m%y}/{serial:07}"}
@@ -73,19 +73,21 @@ class Border(Participants):
         posts = {post.country: post.place for post in self._corridor.posts}
         route = self._corridor.plan_fields(posts[self.home.country], posts[self.partner.country]) or {}
         parties = {"carrier": self.carrier, "receiver": self.receiver, "vehicle": vehicle, "manned": True}
-        await self.say(self.officer, "escort.plan", mrn, {"declarations": [ucr], "containers": [], **parties, **route})
-        await self.say(
+        await self.submit(
+            self.officer, "escort.plan", mrn, {"declarations": [ucr], "containers": [], **parties, **route}
+        )
+        await self.submit(
             self.gate, "escort.load", mrn, {"containers": [], "mass_g": _TARE_G + goods_g, "tare_g": _TARE_G}
         )
         seals = [{"id": seal, "class": "H"}]
-        await self.say(self.gate, "escort.seal", mrn, {"seals": seals, "photo": picture("seal", mrn)})
+        await self.submit(self.gate, "escort.seal", mrn, {"seals": seals, "photo": picture("seal", mrn)})
         return mrn
 
     async def cross(self, mrn: str, seal: str, goods_g: int) -> Mapping[str, Any]:
         """Take a loaded truck through the handover, and return what both gates read."""
         reading = {"seals": [{"id": seal, "state": "intact"}], "mass_g": _TARE_G + goods_g}
-        await self.say(self.officer, "escort.start", mrn)
-        await self.say(self.gate, "escort.reach_border", mrn)
-        await self.say(self.gate, "escort.offer", mrn, {**reading, "photo": picture("gate", mrn)})
-        await self.say(self.far_gate, "escort.accept", mrn, reading)
+        await self.submit(self.officer, "escort.start", mrn)
+        await self.submit(self.gate, "escort.reach_border", mrn)
+        await self.submit(self.gate, "escort.offer", mrn, {**reading, "photo": picture("gate", mrn)})
+        await self.submit(self.far_gate, "escort.accept", mrn, reading)
         return reading

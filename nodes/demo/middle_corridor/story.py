@@ -85,7 +85,7 @@ async def tell(run: DemoRun, east: Border, west: Border) -> None:
         step.summary = f"In the officers' queue before the truck starts for the exit: {step.detail}"
     with run.steps.step("leave", "Both trucks cross to Azerbaijan") as step:
         note = {"kind": "remark", "sha256": bytes.fromhex(found["digest"]), "note": "7 t missing; duties are claimed"}
-        await west.say(west.officer, "declaration.note", short.onward_ucr, note)
+        await west.submit(west.officer, "declaration.note", short.onward_ucr, note)
         await eventually("an empty queue", west.client(west.officer).citation_queue, lambda queue: not queue["count"])
         await asyncio.gather(*(_leave(run, east, west, each) for each in both))
         step.summary = step.detail = "An officer answered the difference, and both trucks crossed to Azerbaijan"
@@ -98,7 +98,7 @@ async def _enter(run: DemoRun, east: Border, consignment: TransitLoad) -> None:
     consignment.file(run, "-1.openings").write_bytes(encode_openings(sealed.openings))
     await east.client(east.declarant).put_attachment(ENVELOPE.media_type, sealed.envelope.encode())
     lodging = {"home": east.home.name, "partner": east.partner.name, "carrier": east.carrier}
-    await east.say(east.declarant, "declaration.lodge", ucr, {**lodging, "content": sealed.content})
+    await east.submit(east.declarant, "declaration.lodge", ucr, {**lodging, "content": sealed.content})
     await east.release(ucr, consignment.serial)
     consignment.mrn = mrn = await east.load(ucr, consignment.serial, consignment.vehicle, consignment.seal, LOADED_G)
     await east.cross(mrn, consignment.seal, LOADED_G)
@@ -145,15 +145,15 @@ async def _forward(east: Border, consignment: TransitLoad) -> None:
     """End the first leg: customs send the truck on under the onward declaration, with its seal intact."""
     seals = [{"id": consignment.seal, "state": "intact"}]
     onward = {"country": "KZ", "number": consignment.onward_ucr}
-    await east.say(east.far_gate, "escort.arrive", consignment.mrn)
-    await east.say(east.far_officer, "escort.forward", consignment.mrn, {"seals": seals, "onward": onward})
+    await east.submit(east.far_gate, "escort.arrive", consignment.mrn)
+    await east.submit(east.far_officer, "escort.forward", consignment.mrn, {"seals": seals, "onward": onward})
 
 
 async def _leave(run: DemoRun, east: Border, west: Border, consignment: TransitLoad) -> None:
     mrn = consignment.onward_mrn
     reading = await west.cross(mrn, consignment.seal, consignment.leaving_g)
-    await west.say(west.far_gate, "escort.arrive", mrn)
-    await west.say(west.far_officer, "escort.unload", mrn, {**reading, "as_declared": True})
+    await west.submit(west.far_gate, "escort.arrive", mrn)
+    await west.submit(west.far_officer, "escort.unload", mrn, {**reading, "as_declared": True})
     second = await west.client(west.far_officer).certificate(mrn)
     consignment.file(run, "-2.crossing").write_bytes(second)
     # The cited certificate ends at the handover, so the journey gets a later one.

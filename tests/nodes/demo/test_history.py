@@ -212,7 +212,7 @@ async def test_what_the_gateway_seals_is_hidden_on_the_ledger_and_opens_for_the_
     draft = {"kind": "declaration.lodge", "subject": ucr, "payload": payload}
     sealed = await ask(border, DECLARANT, "/v1/seal/declaration", "POST", json=draft)
     assert "520000" not in json.dumps(sealed.json()["payload"])
-    await border.traffic.say(DECLARANT, KZ, "declaration.lodge", ucr, with_bytes(sealed.text)["payload"])
+    await border.traffic.submit(DECLARANT, KZ, "declaration.lodge", ucr, with_bytes(sealed.text)["payload"])
     assert (await ask(border, OFFICER, f"/v1/declarations/{ucr}/content")).json()["content"] == payload["content"]
     assert (await ask(border, OFFICER, f"/v1/declarations/{ucr}/documents/{document['sha256']}")).content == invoice
 
@@ -222,7 +222,7 @@ async def test_search_finds_open_fields_for_those_who_may_see_them_and_sealed_on
     payload["content"] |= {"consignee": "Qaragai Timber", "documents": [{"kind": "invoice", "number": "INV-77/2031"}]}
     draft = {"kind": "declaration.lodge", "subject": "SEARCHED-1", "payload": payload}
     sealed = await ask(border, DECLARANT, "/v1/seal/declaration", "POST", json=draft)
-    await border.traffic.say(DECLARANT, KZ, "declaration.lodge", "SEARCHED-1", with_bytes(sealed.text)["payload"])
+    await border.traffic.submit(DECLARANT, KZ, "declaration.lodge", "SEARCHED-1", with_bytes(sealed.text)["payload"])
 
     async def found(who, text):
         return [each["subject"] for each in (await ask(border, who, "/v1/lookup", params={"q": text})).json()["found"]]
@@ -234,7 +234,7 @@ async def test_search_finds_open_fields_for_those_who_may_see_them_and_sealed_on
 
 
 async def test_the_mirror_tells_undecided_goods_from_refused_ones(border):
-    say = border.traffic.say
+    say = border.traffic.submit
     for number, mass_g in ((1, 2_000), (2, 5_000)):
         ucr, goods = f"HONEY-{number}", [{"hs": "040900", "description": "honey", "mass_g": mass_g}]
         await say(DECLARANT, KZ, "declaration.lodge", ucr, declaration(goods))
@@ -293,11 +293,11 @@ async def test_the_demos_customs_release_a_visitors_goods_and_drive_the_requeste
         record = await traffic.record(KZ, "declarations", "VISITOR-1")
         return record["status"] == "released" and record["recognition"]["in_force"]
 
-    await traffic.say(DECLARANT, KZ, "declaration.lodge", "VISITOR-1", payload)
+    await traffic.submit(DECLARANT, KZ, "declaration.lodge", "VISITOR-1", payload)
     clerks = asyncio.create_task(_clerks.Clerks(traffic, border.clients).run())
     try:
         await until(is_recognised)
-        await traffic.say(CARRIER, KZ, "trip.request", "R-1", terms | {"vehicle": truck.vehicle, "truck": truck.id})
+        await traffic.submit(CARRIER, KZ, "trip.request", "R-1", terms | {"vehicle": truck.vehicle, "truck": truck.id})
         await until(lambda: truck.id in traffic._adopted)
     finally:
         clerks.cancel()

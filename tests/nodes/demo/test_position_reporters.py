@@ -57,7 +57,7 @@ class Bridge:
         }
         self.signing = InboxSigner(self.inbox, self.devices, BridgeCounters(pytest.fail))
 
-    def say(
+    def publish(
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
     ) -> None:
         x, y = MAPS["road"].metres(Place(latitude_udeg, longitude_udeg))

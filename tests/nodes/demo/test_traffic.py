@@ -34,7 +34,7 @@ class _Told(TrafficGenerator):
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
         return {"state": "disputed", "decisions": {KZ: None, CN: None}, "proposed_rulings": self.proposed}
 
-    async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
+    async def submit(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
         self.first += [] if self.proposed else [ground]
         self.proposed.append({"authority": ground, "terms": payload})
         return ""

@@ -73,7 +73,7 @@ class RunningDemo:
     async def enrol_truck(self, trip: Trip) -> None:
         key = self.running.keys[trip.truck.id] = PrivateKey.generate()
         enrolment = {"key": key.public.cose_key, "roles": ["truck"]}
-        await trip.traffic.say(trip.home.registrar, trip.home.name, "registry.enrol", trip.truck.id, enrolment)
+        await trip.traffic.submit(trip.home.registrar, trip.home.name, "registry.enrol", trip.truck.id, enrolment)
 
     def trip(self, incident: int = 0, country: str = "kz", truck: str = "") -> Trip:
         """A trip whose story the test tells: of a new truck, or of one that the scenario has."""
@@ -120,7 +120,7 @@ class RunningDemo:
     def decided_by_the_other_side(self, trip: Trip) -> None:
         """China's officer wants the truck over."""
         decision = {"decision": "handed_over", "reason": "Weighed again"}
-        self.do(self.running.traffic.say(f"{CN}/officer", CN, "escort.resolve", trip.mrn, decision))
+        self.do(self.running.traffic.submit(f"{CN}/officer", CN, "escort.resolve", trip.mrn, decision))
 
     def waits_for_recognition(self, trip: Trip) -> None:
         """Its declaration is released, and the partner's officer has the word."""

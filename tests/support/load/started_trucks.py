@@ -17,7 +17,7 @@ async def plan_truck(cast, scenario, number, plate=""):
     terms |= {"manned": True, "tare_g": trucks.TARE_KG * 1000, "carrier": trucks.CARRIER, "receiver": trucks.CARRIER}
     way = pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT")
     route = [trucks.YARD_PLACES[trucks.YARD], *way["route"], trucks.YARD_PLACES[trucks.TERMINAL]]
-    await cast.say(trucks.KZ_SYSTEM, "escort.plan", mrn, terms | way | {"route": route})
+    await cast.submit(trucks.KZ_SYSTEM, "escort.plan", mrn, terms | way | {"route": route})
     return trucks.Truck(mrn, marks)
 
 
@@ -30,5 +30,5 @@ async def started_truck(cast, number, plate=""):
         (trucks.YARD, "seal", seals),
         (trucks.KZ_SYSTEM, "start", {}),
     ):
-        await cast.say(who, f"escort.{event}", truck.mrn, payload)
+        await cast.submit(who, f"escort.{event}", truck.mrn, payload)
     return truck

@@ -41,8 +41,8 @@ async def hold_many(cast):
 async def next_trip_of_held_tractor(cast):
     """Return a trip that only the gateway's hold stops: its own record is clean."""
     held = await started_truck(cast, 101)
-    await cast.say(OFFICER, "escort.incident", held.mrn, HOLD)
-    await cast.say(OFFICER, "escort.end", held.mrn, {"result": "aborted", "reason_code": "inspection"})
+    await cast.submit(OFFICER, "escort.incident", held.mrn, HOLD)
+    await cast.submit(OFFICER, "escort.end", held.mrn, {"result": "aborted", "reason_code": "inspection"})
     return await started_truck(cast, 102, held.marks["plate"])
 
 
@@ -97,7 +97,7 @@ async def test_a_held_truck_is_stopped_whatever_its_gateway_has_missed(tmp_path,
             await site.drive_until_stopped(lane, "exit", newest)
             await first.command("resume", newest.mrn)
             await asyncio.wait_for(lane.opened.wait(), PATIENCE_S)
-        await cast.say(OFFICER, "escort.resume", many[0].mrn, {"reason_code": "checked"})
+        await cast.submit(OFFICER, "escort.resume", many[0].mrn, {"reason_code": "checked"})
         assert many[0].mrn not in await held_trips(first)
 
         first.kill()
