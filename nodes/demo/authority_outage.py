@@ -68,7 +68,7 @@ async def wait_for_outage_start(stage: ScriptPlayer, outage: Outage) -> None:
         percent = stage.crossings_final() * 100 // max(1, stage.crossings_planned())
         if percent >= outage.at_percent + LATER_AT_MOST_PERCENT:
             return
-        if percent >= outage.at_percent and stage.trucks_driving(lambda truck: _can_be_told(stage, truck, outage)):
+        if percent >= outage.at_percent and stage.trucks_driving(lambda truck: _can_be_reported(stage, truck, outage)):
             return
         await asyncio.sleep(POLL_S)
 
@@ -136,10 +136,10 @@ def _named(records: DeliveryLog, seen: OutageObservations) -> int:
 def _unheard(stage: ScriptPlayer, seen: OutageObservations) -> bool:
     """Return whether devices that could learn which authority is missing are waiting, and none has learned it yet."""
     waiting = (name for name, device in stage.devices.items() if device.waiting)
-    return any(_can_be_told(stage, name, seen) for name in waiting) and not _named(stage.records, seen)
+    return any(_can_be_reported(stage, name, seen) for name in waiting) and not _named(stage.records, seen)
 
 
-def _can_be_told(stage: ScriptPlayer, device: str, away: Outage | OutageObservations) -> bool:
+def _can_be_reported(stage: ScriptPlayer, device: str, away: Outage | OutageObservations) -> bool:
     """Return whether a device uses HTTP at a gateway whose validators are still running.
 
     The stopped side's gateway knows only that its validators do not respond. A gRPC stream does not expose the reason

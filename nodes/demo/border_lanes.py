@@ -93,8 +93,8 @@ class SimulatedLane:
         return front.visit.began_ms if front.visit.outcome == "diverted" else 0
 
     def keeps_aside(self, visit: int) -> bool:
-        told = (each.instruction for each in self.lane.director.trucks() if each.visit.began_ms == visit)
-        return any(each is not None and each.action != "return" for each in told)
+        instructions = (each.instruction for each in self.lane.director.trucks() if each.visit.began_ms == visit)
+        return any(each is not None and each.action != "return" for each in instructions)
 
 
 class BorderLanes:

@@ -82,5 +82,5 @@ class Participants:
             key.write_bytes(self.keys[who].to_pem())
         caller = (gateway_option, self.running.url(self.side_of(who)), "--as", who, "--key", str(key))
         ended = await asyncio.to_thread(run_comity, *arguments, *caller)
-        require(ended.status == 0, f"comity {arguments[0]} exited with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity {arguments[0]} exited with status {ended.status}: {ended.last_output()}")
         return ended

@@ -19,8 +19,8 @@ _START, _COMMENT = 2, b"\xff\xfe"
 
 def picture(name: str, of: str) -> bytes:
     """Draw a JPEG that contains the given text, so that each photo has a different hash."""
-    drawn, said = (_FOLDER / f"{name}.jpg").read_bytes(), of.encode()
-    comment = _COMMENT + (len(said) + 2).to_bytes(2, "big") + said
+    drawn, caption = (_FOLDER / f"{name}.jpg").read_bytes(), of.encode()
+    comment = _COMMENT + (len(caption) + 2).to_bytes(2, "big") + caption
     return drawn[:_START] + comment + drawn[_START:]
 
 

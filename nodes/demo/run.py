@@ -209,7 +209,7 @@ def _run_to_the_end(
     status, why = EXIT_FAILED, ""
     try:
         with interrupting_signals(), display:
-            network = asyncio.run(_online_until_told_to_end(online(run)))
+            network = asyncio.run(_online_until_signalled(online(run)))
             handle_ending_signals(signal.default_int_handler)  # closing the loop removed its handlers
             offline(run, network)
         status = EXIT_PASSED if run.steps.held else EXIT_FAILED
@@ -235,7 +235,7 @@ def _run_to_the_end(
     return status
 
 
-async def _online_until_told_to_end(online: Awaitable[Network]) -> Network:
+async def _online_until_signalled(online: Awaitable[Network]) -> Network:
     task = asyncio.ensure_future(online)
     for number in ending_signals():
         asyncio.get_running_loop().add_signal_handler(number, task.cancel)

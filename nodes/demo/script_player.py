@@ -136,7 +136,7 @@ class ScriptPlayer:
         driving: ScriptStep | None = None
         for step in story.steps:
             if driving is not None and not step.driving:
-                await self._until_heard(driving, story, line)
+                await self._until_recorded(driving, story, line)
                 driving = None
             if step.wait:
                 if line is not None:
@@ -152,12 +152,12 @@ class ScriptPlayer:
                 driving = step
                 await asyncio.sleep(self.scenario.pace.position_interval_ms / 1000)
             elif delivery is None:
-                await self._until_heard(step, story, line)
+                await self._until_recorded(step, story, line)
             else:
                 await self._until_answered(step, delivery)
             self._show(line, played)
         if driving is not None:
-            await self._until_heard(driving, story, line)
+            await self._until_recorded(driving, story, line)
         for step, delivery in played:
             if step.outcome == ACCEPTED and not delivery.final:
                 raise CheckFailed(f"{step.kind} of {story.subject} is not final: {delivery.turned_away}")
@@ -207,9 +207,9 @@ class ScriptPlayer:
             if step.names_proposal:
                 payload["proposal"] = self.played[story.subject][0][1].statement.id
             if step.names_decision:
-                decided = [each for said, each in self.played[story.subject] if said.decides()]
+                decided = [each for played_step, each in self.played[story.subject] if played_step.decides()]
                 payload["statement"] = decided[-1].statement.id
-            accepted = [each.statement for said, each in played or () if said.outcome == ACCEPTED]
+            accepted = [each.statement for played_step, each in played or () if played_step.outcome == ACCEPTED]
             payload |= step.amendment_field(accepted) | step._ruling_time_field(accepted, now_ms)
             payload |= step.retracted_note_field(accepted)
             device.clock_ahead_s = step.clock_s
@@ -237,7 +237,7 @@ class ScriptPlayer:
                 f"{step.kind} of {step.subject}: the resent statement was not reported as a duplicate",
             )
 
-    async def _until_heard(self, step: ScriptStep, story: Story, line: TruckStatusRow | None) -> None:
+    async def _until_recorded(self, step: ScriptStep, story: Story, line: TruckStatusRow | None) -> None:
         """Wait until all of the truck's reports are final, repeating its position meanwhile."""
         truck = self.devices[step.actor]
         for _ in range(STILL_HERE_MAX):

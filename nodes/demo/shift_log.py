@@ -41,8 +41,8 @@ def shift_log(scenario: Scenario, script: Script, played: Played, movements: Seq
         ("Papers", script.declarations),
         ("Trucks", script.crossings),
     ):
-        told = [(_title(scenario, story), story) for story in stories if played.get(story.subject)]
-        titled = [(title, story) for title, story in told if title]
+        all_titles = [(_title(scenario, story), story) for story in stories if played.get(story.subject)]
+        titled = [(title, story) for title, story in all_titles if title]
         if titled:
             yield f"== {heading} =="
             yield ""
@@ -66,10 +66,10 @@ def _happened(story: Story, played: Sequence[tuple[ScriptStep, StatementDelivery
     for step in story.steps:
         if step.wait:
             yield f"  {'':8}  {DEADLINE_EVENT:<24} {step.wait.replace('_', ' ').capitalize()}: {step.where}"
-        yield from (_line(pair) for pair in played if pair[0] is step and _told(pair))
+        yield from (_line(pair) for pair in played if pair[0] is step and _is_logged(pair))
 
 
-def _told(pair: tuple[ScriptStep, StatementDelivery]) -> bool:
+def _is_logged(pair: tuple[ScriptStep, StatementDelivery]) -> bool:
     step, delivery = pair
     return delivery.answered and (step.kind not in _LEFT_OUT or bool(step.remark))
 
@@ -80,11 +80,11 @@ def _line(pair: tuple[ScriptStep, StatementDelivery]) -> str:
     time_ms = statement.iat_s * 1000 if receipt is None else receipt.block_time_ms
     payload = {name: value for name, value in cast(Any, statement.payload).items() if name != "legal_basis"}
     parts = [*payload_details(payload), step.remark]
-    said = "; ".join(part for part in parts if part and part not in DEFAULT_REASONS)
+    details = "; ".join(part for part in parts if part and part not in DEFAULT_REASONS)
     if no is not None:
-        said = f"REFUSED, {no.outcome.replace('_', ' ')}" + (f" ({said})" if said else "")
+        details = f"REFUSED, {no.outcome.replace('_', ' ')}" + (f" ({details})" if details else "")
     about = "" if statement.sub == step.subject else f" {statement.sub}"
-    return f"  {_time(time_ms)}  {statement.iss:<24} {_event(statement.kind)}{about}{': ' if said else ''}{said}"
+    return f"  {_time(time_ms)}  {statement.iss:<24} {_event(statement.kind)}{about}{': ' if details else ''}{details}"
 
 
 def _event(kind: str) -> str:

@@ -180,30 +180,30 @@ class _CustomStoryBuilder:
         self.steps: list[ScriptStep] = []
         self._keys: dict[str, PrivateKey] = {}
 
-    def tell(self, told: Sequence[CustomStep]) -> None:
-        for number, item in enumerate(told):
+    def tell(self, custom: Sequence[CustomStep]) -> None:
+        for number, item in enumerate(custom):
             try:
                 self._tell(item)
             except (PayloadError, ValueError) as error:
                 raise InvalidStep(number, str(error)) from error
 
-    def _tell(self, told: CustomStep) -> None:
-        if told.wait:
-            where = told.say or f"waits until {told.wait}"
-            self.steps.append(ScriptStep("", self.ground().name, "", self.subject, {}, where, wait=told.wait))
+    def _tell(self, custom: CustomStep) -> None:
+        if custom.wait:
+            where = custom.say or f"waits until {custom.wait}"
+            self.steps.append(ScriptStep("", self.ground().name, "", self.subject, {}, where, wait=custom.wait))
             return
-        for _ in range(told.drive):
+        for _ in range(custom.drive):
             self.drive()
-        if told.do in SHORTHANDS and (told.payload or told.by or told.refused != ACCEPTED):
-            raise ValueError(f"{told.do} stands for several steps: expected it alone")
-        if told.do == BATCH:
-            self.batch(told)
+        if custom.do in SHORTHANDS and (custom.payload or custom.by or custom.refused != ACCEPTED):
+            raise ValueError(f"{custom.do} stands for several steps: expected it alone")
+        if custom.do == BATCH:
+            self.batch(custom)
             return
-        for word in SHORTHANDS.get(told.do, (told.do,) if told.do else ()):
+        for word in SHORTHANDS.get(custom.do, (custom.do,) if custom.do else ()):
             event, _, by = word.partition(" ")
-            self._add_statement(told, event, told.by or by)
+            self._add_statement(custom, event, custom.by or by)
 
-    def _add_statement(self, told: CustomStep, event: str, by: str) -> None:
+    def _add_statement(self, custom: CustomStep, event: str, by: str) -> None:
         kind = event if "." in event else f"{self.contract_of(event)}.{event}"
         if kind not in SCHEMAS:
             raise ValueError(
@@ -212,14 +212,14 @@ class _CustomStoryBuilder:
         contract = kind.partition(".")[0]
         by = by or DEFAULT_SIGNERS.get(kind) or DEFAULT_SIGNERS[contract]
         actor, authority = self.actor(by)
-        for subject in (told.about,) if told.about else self.subjects(kind):
-            spelled = self._spelled(told.payload)
+        for subject in (custom.about,) if custom.about else self.subjects(kind):
+            spelled = self._spelled(custom.payload)
             usual = {**self.usual(kind, subject, spelled), **spelled}
             payload = {name: value for name, value in usual.items() if value != ""}
-            has_fix = told.has_fix or (kind == "escort.position" and "fix" not in payload)
+            has_fix = custom.has_fix or (kind == "escort.position" and "fix" not in payload)
             step = ScriptStep(
-                actor, authority.name, kind, subject, payload, told.say or self.where(event), outcome=told.refused,
-                remark=told.say if told.refused == ACCEPTED else "", clock_s=told.clock_s, again=told.again,
+                actor, authority.name, kind, subject, payload, custom.say or self.where(event), outcome=custom.refused,
+                remark=custom.say if custom.refused == ACCEPTED else "", clock_s=custom.clock_s, again=custom.again,
                 fix=self.position() if has_fix else None, names_proposal=self.names_proposal(kind),
                 names_decision=kind == "escort.undo",
                 rules_on_present=kind == "escort.rule" and "happened_ms" not in spelled,
@@ -285,7 +285,7 @@ class _CustomStoryBuilder:
     def drive(self) -> None:
         raise ValueError("drive: expected in the steps of a crossing alone")
 
-    def batch(self, told: CustomStep) -> None:
+    def batch(self, custom: CustomStep) -> None:
         raise ValueError("batch: expected in the steps of a crossing alone")
 
     def position(self) -> Position | None:
@@ -417,11 +417,11 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         )
         self.steps.append(step)
 
-    def batch(self, told: CustomStep) -> None:
-        actor, authority = self.actor(told.by or "truck")
-        where = told.say or f"its track signed at {self._posts[self.ground().name].title}"
+    def batch(self, custom: CustomStep) -> None:
+        actor, authority = self.actor(custom.by or "truck")
+        where = custom.say or f"its track signed at {self._posts[self.ground().name].title}"
         self.steps.append(
-            ScriptStep(actor, authority.name, "escort.position", self.subject, {}, where, remark=told.say, batch=True)
+            ScriptStep(actor, authority.name, "escort.position", self.subject, {}, where, remark=custom.say, batch=True)
         )
 
     def position(self) -> Position | None:

@@ -197,10 +197,10 @@ class _Reader:
             )
         return value
 
-    def _told(self, table: TableReader) -> tuple[CustomStep, ...]:
+    def _custom_steps(self, table: TableReader) -> tuple[CustomStep, ...]:
         steps = []
         for item in table.tables("steps"):
-            told = CustomStep(
+            custom = CustomStep(
                 do=item.text("do", ""),
                 by=item.text("by", ""),
                 payload=item.mapping("with"),
@@ -212,18 +212,18 @@ class _Reader:
                 again=item.flag("again"),
                 about=item.text("about", ""),
             )
-            if sum(map(bool, (told.do, told.drive, told.wait))) != 1:
+            if sum(map(bool, (custom.do, custom.drive, custom.wait))) != 1:
                 item.fault("do", "expected exactly one of do, drive and wait in a step")
-            if told.refused.upper() not in Outcome.__members__:
-                item.fault("refused", f"expected the name of an outcome, got {told.refused!r}")
+            if custom.refused.upper() not in Outcome.__members__:
+                item.fault("refused", f"expected the name of an outcome, got {custom.refused!r}")
             item.end()
-            steps.append(told)
+            steps.append(custom)
         return tuple(steps)
 
     def _registration(self, table: TableReader) -> Registration:
         registration = Registration(
             self._known(table, "participant", "participant", self._participants),
-            self._told(table),
+            self._custom_steps(table),
             table.text("title", ""),
         )
         table.end()
@@ -238,7 +238,7 @@ class _Reader:
             title=table.text("title"),
             changes=tuple(table.mappings("changes")),
             ends=table.choice("ends", PROPOSAL_STATES),
-            steps=self._told(table),
+            steps=self._custom_steps(table),
         )
         table.end()
         return proposal
@@ -389,13 +389,13 @@ class _Reader:
             origin=table.checked("origin", table.text("origin"), identifiers.parse_country),
             destination=table.checked("destination", table.text("destination"), identifiers.parse_country),
             gross_mass_g=table.number("gross_mass_g", 1, MASS_MAX_G),
-            numbers=self._numbers(table.required_table("numbers"), home, decision, told="steps" in table),
+            numbers=self._numbers(table.required_table("numbers"), home, decision, custom="steps" in table),
             containers=self._containers(table),
             goods=tuple(self._goods(item) for item in table.tables("goods", at_least=1)),
             control=table.choice("control", CONTROLS, "none"),
             decision=decision,
             reason=table.text("reason", "" if decision == "release" else None),
-            steps=(steps := self._told(table)),
+            steps=(steps := self._custom_steps(table)),
             ends=table.choice("ends", STATUSES, None if steps else ""),
             recognition=table.choice("recognition", RECOGNITIONS, "none" if steps else ""),
             title=table.text("title", ""),
@@ -408,7 +408,7 @@ class _Reader:
         self._declarations[ucr] = declaration
         table.end()
 
-    def _numbers(self, table: TableReader, home: str, decision: str, *, told: bool) -> dict[str, str]:
+    def _numbers(self, table: TableReader, home: str, decision: str, *, custom: bool) -> dict[str, str]:
         """Read the national numbers by authority: the home's, and the partner's if it will recognise the declaration.
 
         A custom story may need neither.
@@ -416,7 +416,7 @@ class _Reader:
         numbers = {}
         for name, authority in self._authorities.items():
             wanted = decision == "release" or (name == home and decision == "refuse")
-            if told and name not in table:
+            if custom and name not in table:
                 continue
             if not wanted:
                 if name in table:
@@ -474,12 +474,12 @@ class _Reader:
         route_name = self._known(table, "route", "route", self._routes)
         route = self._routes.get(route_name)
         authority = self._posts[route.departure].authority if route and route.departure in self._posts else ""
-        told = 1 if "steps" in table else None  # a custom story defines its own route
-        declarations = table.texts("declarations", at_least=0 if told else 1)
+        custom = 1 if "steps" in table else None  # a custom story defines its own route
+        declarations = table.texts("declarations", at_least=0 if custom else 1)
         share_g = self._share(table, declarations)
         for ucr in declarations:
             self._check_declared(table, ucr, authority)
-            if not told and not share_g:  # in custom stories and lots, several trucks share a declaration
+            if not custom and not share_g:  # in custom stories and lots, several trucks share a declaration
                 self._once(table, "declarations", "declaration on the road", ucr)
         crossing = Crossing(
             mrn=mrn,
@@ -488,13 +488,13 @@ class _Reader:
             route=route_name,
             declarations=declarations,
             containers=self._containers(table),
-            seals=self._seals(table.tables("seals", at_least=0 if told else 1), authority),
-            mass_g=table.number("mass_g", 1, MASS_MAX_G, told),
-            positions_before_border=table.number("positions_before_border", 1, POSITIONS_MAX, told),
-            positions_after_border=table.number("positions_after_border", 0, POSITIONS_MAX, told),
+            seals=self._seals(table.tables("seals", at_least=0 if custom else 1), authority),
+            mass_g=table.number("mass_g", 1, MASS_MAX_G, custom),
+            positions_before_border=table.number("positions_before_border", 1, POSITIONS_MAX, custom),
+            positions_after_border=table.number("positions_after_border", 0, POSITIONS_MAX, custom),
             seal_broken=None,
             mass_difference=None,
-            steps=(steps := self._told(table)),
+            steps=(steps := self._custom_steps(table)),
             ends=table.choice("ends", STATES, None if steps else ""),
             custody=table.choice("custody", ("home", "partner"), None if steps else "home"),
             share_g=share_g,

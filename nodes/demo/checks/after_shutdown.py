@@ -49,7 +49,7 @@ def _verify_proofs(run: DemoRun, network: Network) -> None:
         policies = (str(run.places.policy(authority.name)) for authority in network.authorities)
         results = run_together(*(("verify", *map(str, files), "--policy", each, "--json") for each in policies))
         for authority, ended in zip(network.authorities, results, strict=True):
-            require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
+            require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.last_output()}")
             proofs = ended.report()["proofs"]
             require(all(proof["holds"] for proof in proofs), "a proof is invalid")
             for proof, found in zip(run.report["proofs"], proofs, strict=True):
@@ -79,7 +79,7 @@ def audit_archive(run: DemoRun, network: Network) -> None:
         page = run.places.root / "report.html"
         options = ("--policy", policy, "--jobs", jobs, "--html", str(page), "--json")
         ended = run_comity("audit", str(run.places.archive), *options)
-        require(ended.status == 0, f"comity audit exited with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity audit exited with status {ended.status}: {ended.last_output()}")
         found = ended.report()
         run.report["audit"] = found
         run.report["page"] = page.name
@@ -130,7 +130,10 @@ def _tamper(run: DemoRun, network: Network) -> None:
         flip = flip_one_byte(run.places.archive, copy, among)
         policy = str(run.places.policy(network.authorities[0].name))
         ended = run_comity("audit", str(copy), "--policy", policy, "--jobs", "1", "--json")
-        require(ended.status == 1, f"the audit of a tampered archive exited with status {ended.status}: {ended.said()}")
+        require(
+            ended.status == 1,
+            f"the audit of a tampered archive exited with status {ended.status}: {ended.last_output()}",
+        )
         faults: list[dict[str, Any]] = ended.report()["faults"]
         named = [fault for fault in faults if fault.get("entry") == flip.entry]
         require(bool(named), f"the audit found {len(faults)} faults, none of them at entry {flip.entry}")

@@ -43,12 +43,12 @@ class CommandResult:
         try:
             value = json.loads(self.output)
         except json.JSONDecodeError as error:
-            raise CheckFailed(f"{' '.join(self.arguments)} printed no JSON: {self.said()}") from error
+            raise CheckFailed(f"{' '.join(self.arguments)} printed no JSON: {self.last_output()}") from error
         if not isinstance(value, dict):
             raise CheckFailed(f"{' '.join(self.arguments)} printed no JSON object")
         return value
 
-    def said(self) -> str:
+    def last_output(self) -> str:
         return (self.errors.strip() or self.output.strip())[-1500:]
 
 

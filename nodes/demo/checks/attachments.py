@@ -81,7 +81,9 @@ def verify_batches(run: DemoRun) -> None:
         verify = ("telemetry", "verify", str(file), "--statement", statement, "--proof", proof, "--json")
         policies = (str(run.places.policy(authority.name)) for authority in run.scenario.authorities)
         for ended in run_together(*((*verify, "--policy", each) for each in policies)):
-            require(ended.status == 0, f"comity telemetry verify exited with status {ended.status}: {ended.said()}")
+            require(
+                ended.status == 0, f"comity telemetry verify exited with status {ended.status}: {ended.last_output()}"
+            )
         found = ended.report()
         raw = bytearray(file.read_bytes())
         raw[-1] ^= 1

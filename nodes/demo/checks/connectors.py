@@ -190,11 +190,13 @@ class Connectors:
                 "--policy",
                 str(self._trust(authority)),
             )
-            require(verified.status == 0, f"comity verify exited with status {verified.status}: {verified.said()}")
+            require(
+                verified.status == 0, f"comity verify exited with status {verified.status}: {verified.last_output()}"
+            )
         return f"{len(files)} certificates verify; {len(list((folder / 'stops').iterdir()))} stops were reported"
 
 
 async def _connect(command: str, *arguments: str | Path) -> Mapping[str, Any]:
     ended = await asyncio.to_thread(run_comity, "connect", command, *map(str, arguments), "--json")
-    require(ended.status == 0, f"comity connect {command} exited with status {ended.status}: {ended.said()}")
+    require(ended.status == 0, f"comity connect {command} exited with status {ended.status}: {ended.last_output()}")
     return ended.report()

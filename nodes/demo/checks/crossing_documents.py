@@ -61,16 +61,16 @@ async def show_a_pass(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer
 
 async def _first_pass(client: AsyncClient, stage: ScriptPlayer) -> tuple[str, bytes]:
     deadline_s = time.monotonic() + ON_THE_ROAD_WITHIN_S
-    said = "no truck set out"
+    trouble = "no truck set out"
     while time.monotonic() < deadline_s:
         for story in stage.script.crossings:
             if any(doing.kind == "escort.start" and sent.final for doing, sent in stage.played.get(story.subject, ())):
                 try:
                     return story.subject, await client.crossing_pass(story.subject)
                 except ClientError as error:  # held or already finished: try the next truck
-                    said = str(error)
+                    trouble = str(error)
         await asyncio.sleep(POLL_S)
-    raise CheckFailed(f"no pass within {ON_THE_ROAD_WITHIN_S:.0f} s: {said}")
+    raise CheckFailed(f"no pass within {ON_THE_ROAD_WITHIN_S:.0f} s: {trouble}")
 
 
 def _at_the_gate(run: DemoRun, authority: str, raw: bytes) -> Verification:
@@ -133,7 +133,7 @@ def verify_crossing_documents(run: DemoRun, network: Network) -> None:
         home, other = network.authorities[:2]
         policy = str(run.places.policy(other.name))
         ended = run_comity("verify", *map(str, files), "--require", "authentic", "--policy", policy, "--json")
-        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.last_output()}")
         kinds = sorted({each["kind"] for each in ended.report()["proofs"]})
         require(kinds == ["crossing", "transparent-statement"], f"expected a certificate and receipts, got {kinds}")
         # Use the library for the other side's policy: a second process would add time and no coverage.
@@ -191,6 +191,6 @@ def _print(run: DemoRun, certificate: Path, policy: str) -> Path | None:
         return None
     out = certificate.with_suffix(".pdf")
     ended = run_comity("crossing", "pdf", str(certificate), "--policy", policy, "--out", str(out))
-    require(ended.status == 0, f"comity crossing pdf exited with status {ended.status}: {ended.said()}")
+    require(ended.status == 0, f"comity crossing pdf exited with status {ended.status}: {ended.last_output()}")
     require(out.read_bytes().startswith(b"%PDF-"), "the printed certificate is not a PDF")
     return out

@@ -53,7 +53,7 @@ def _import(run: DemoRun, running: RunningNetwork, declarant: str, home: str) ->
         "import", str(document), "--home", home, "--partner", run.scenario.partner(home).name, "--out", str(folder),
         "--key", str(key), "--as", declarant, "--open", "--submit", running.url(home), "--json",
     )  # fmt: skip
-    require(ended.status == 0, f"comity import exited with status {ended.status}: {ended.said()}")
+    require(ended.status == 0, f"comity import exited with status {ended.status}: {ended.last_output()}")
     (found,) = ended.report()["documents"]
     require(found["state"] == "final", f"{found['subject']}: expected it final, got {found['state']}")
     statement = parse_statement(next(folder.glob("*.cose")).read_bytes())
@@ -80,7 +80,8 @@ def export_formats(run: DemoRun) -> None:
         )
         for name, ended in zip(("epcis", "wco"), results, strict=True):
             require(
-                ended.status == 0, f"comity export --format {name} exited with status {ended.status}: {ended.said()}"
+                ended.status == 0,
+                f"comity export --format {name} exited with status {ended.status}: {ended.last_output()}",
             )
         events: list[Any] = json.loads(epcis.read_bytes())["epcisBody"]["eventList"]
         entries = {event["comity:entry"] for event in events}

@@ -81,7 +81,7 @@ async def compare_dwell_times(run: DemoRun, running: RunningNetwork) -> None:
             "--json",
         )
         if ended.status != 0:
-            raise CheckFailed(f"comity dwell exited with status {ended.status}: {ended.said()}")
+            raise CheckFailed(f"comity dwell exited with status {ended.status}: {ended.last_output()}")
         require(ended.output.encode() == shown[home] + b"\n", "the archive gives other dwell times than the gateways")
         figures = ended.report()["figures"]
         require(bool(figures), "nothing was measured at the border")

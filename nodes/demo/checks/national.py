@@ -118,7 +118,7 @@ class NationalDeclarations:
             key.write_bytes(self._run.keys[participant].to_pem())
         words = map(str, (*arguments, "--as", participant, "--key", key, "--json"))
         ended = await asyncio.to_thread(run_comity, *words)
-        require(ended.status == 0, f"comity {arguments[0]} exited with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity {arguments[0]} exited with status {ended.status}: {ended.last_output()}")
         return ended.report()
 
     async def _count(self, authority: str, statement_id: str) -> None:

@@ -412,7 +412,7 @@ async def export_archive(run: DemoRun, network: Network, running: RunningNetwork
             str(run.places.policy(home.name)),
         )
         if ended.status != 0:
-            raise CheckFailed(f"comity export exited with status {ended.status}: {ended.said()}")
+            raise CheckFailed(f"comity export exited with status {ended.status}: {ended.last_output()}")
         step.detail = "tiles, checkpoint and policy"
 
 

@@ -176,15 +176,19 @@ def _open_and_disclose(
         "envelope", "open", str(envelope_file), "--key", str(made.key_file(partner)), "--statement",
         str(statement_file), "--openings", str(openings), "--json",
     )  # fmt: skip
-    require(opened.status == 0, f"comity envelope open exited with status {opened.status}: {opened.said()}")
-    told = run.scenario.declarations[subject]
+    require(opened.status == 0, f"comity envelope open exited with status {opened.status}: {opened.last_output()}")
+    declared = run.scenario.declarations[subject]
     fields = opened.report()["fields"]
-    require(fields == {"consignee": told.consignee, "consignor": told.consignor}, f"opened other fields: {fields}")
+    require(
+        fields == {"consignee": declared.consignee, "consignor": declared.consignor}, f"opened other fields: {fields}"
+    )
     disclosed = run_comity(
         "disclosure", "new", "--statement", str(statement_file), "--proof", str(proof_file), "--openings",
         str(openings), "--field", SHOWN_FIELD, "--out", str(disclosure_file),
     )  # fmt: skip
-    require(disclosed.status == 0, f"comity disclosure new exited with status {disclosed.status}: {disclosed.said()}")
+    require(
+        disclosed.status == 0, f"comity disclosure new exited with status {disclosed.status}: {disclosed.last_output()}"
+    )
     run.report["disclosure"] = {
         "file": f"disclosure/{disclosure_file.name}",
         "subject": subject,
@@ -208,7 +212,9 @@ def verify_disclosure(run: DemoRun) -> None:
             *(("disclosure", "verify", str(file), "--policy", each, "--json") for each in policies),
         )
         for ended in accepted:
-            require(ended.status == 0, f"comity disclosure verify exited with status {ended.status}: {ended.said()}")
+            require(
+                ended.status == 0, f"comity disclosure verify exited with status {ended.status}: {ended.last_output()}"
+            )
             require(ended.report()["fields"] == expected["fields"], "another field was disclosed")
         require(refused.status == 1, f"an altered value was accepted for the commitment: status {refused.status}")
         step.detail = f"{SHOWN_FIELD} of {expected['subject']}: {expected['fields'][SHOWN_FIELD]}"

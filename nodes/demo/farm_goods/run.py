@@ -51,7 +51,7 @@ def check_farm_goods(run: DemoRun, network: Network) -> None:
         ended = run_comity(
             "verify", *map(str, files), "--require", "authentic", "--policy", str(run.places.policy(CN)), "--json"
         )
-        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.last_output()}")
         verified = {file.name: each for file, each in zip(files, ended.report()["proofs"], strict=True)}
         named = {document["id"] for each in verified.values() for document in each.get("documents", ())}
         issued = {each["id"] for each in run.report["documents"]}

@@ -71,7 +71,7 @@ def verify_as_bank(run: DemoRun) -> None:
         ended = run_comity(
             "verify", *map(str, files), "--require", "authentic", "--policy", str(run.places.policy(CN)), "--json"
         )
-        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.last_output()}")
         for file, proof in zip(files, ended.report()["proofs"], strict=True):
             verdicts = run.report["verdicts"][file.parent.name][file.stem]
             verdicts[BANK] = proof["assessment"]["in_order"]
