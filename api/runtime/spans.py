@@ -93,17 +93,17 @@ class _Exporter(trace_exporter.OTLPSpanExporter):
     def export(self, spans: Sequence[ReadableSpan]) -> SpanExportResult:
         result = super().export(spans)
         if result is SpanExportResult.SUCCESS:
-            _ONCE.said = False
+            _ONCE.has_logged = False
         return result
 
 
 class _LogOnceFilter(logging.Filter):
-    said = False
+    has_logged = False
 
     def filter(self, record: logging.LogRecord) -> bool:
         if record.levelno < logging.WARNING:
             return True
-        first, self.said = not self.said, True
+        first, self.has_logged = not self.has_logged, True
         return first
 
 

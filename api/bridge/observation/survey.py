@@ -50,7 +50,7 @@ class Survey:
         self.figures, self.visit_count = self._playback.figures, 0
         self._visit: Visit | None = None
         # What each device has read of each kind, in this visit.
-        self._heard: dict[str, dict[str, set[str]]] = {}
+        self._received: dict[str, dict[str, set[str]]] = {}
 
     def play(self, event: DeviceEvent) -> None:
         first_ms = self._now_ms - self._now_ms % _TICK_MS + _TICK_MS
@@ -92,7 +92,7 @@ class Survey:
         seen = self._core.tracker.without_departed(read)
         if replace(read, seen=seen, unclear_seals=()).is_empty:
             return
-        heard = self._heard.setdefault(read.device, defaultdict(set))
+        received = self._received.setdefault(read.device, defaultdict(set))
         for kind, values in (
             ("plate", [seen.vehicle]),
             ("trailer", [seen.trailer]),
@@ -101,29 +101,29 @@ class Survey:
             ("seals", [f"{number} {state}" for number, state in seen.seals.items()]),
         ):
             if any(values) and not read.answer:  # an answer may name a vehicle further up the queue
-                heard[kind].update(values)
+                received[kind].update(values)
 
     def _follow(self, waiting: Visit | None) -> None:
         if waiting is self._visit:
             return
         if self._visit is not None and (self._visit.shows_vehicle or self._visit.counted_g):
             self._count(self._visit)
-        self._visit, self._heard = waiting, {}
+        self._visit, self._received = waiting, {}
 
     def _count(self, visit: Visit) -> None:
         self.visit_count += 1
         missed_by, disagreements = [], []
         for name, figures in self.figures.items():
-            if visit.counted_g if name == SCALE else name in self._heard:
+            if visit.counted_g if name == SCALE else name in self._received:
                 figures.read += 1
             else:
                 figures.missed += 1
                 missed_by.append(name.lstrip("/"))
             doubted = [
                 f"{name} read {' and '.join(sorted(values))}"
-                for kind, values in self._heard.get(name, {}).items()
+                for kind, values in self._received.get(name, {}).items()
                 if (kind in ("plate", "trailer") and len(values) > 1)
-                or any(other.get(kind, values) != values for other in self._heard.values())
+                or any(other.get(kind, values) != values for other in self._received.values())
             ]
             figures.disagreed += bool(doubted)
             disagreements += doubted

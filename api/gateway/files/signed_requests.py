@@ -118,13 +118,13 @@ class SignedRequests:
         return found[:limit], found[limit - 1].number if len(found) > limit else None
 
 
-def signed_view(statement: Statement, kept: StoredRequest, **said: Any) -> dict[str, Any]:
+def signed_view(statement: Statement, kept: StoredRequest, **fields: Any) -> dict[str, Any]:
     """Return the JSON view of a stored statement: signer, subject, the given fields, and the signed bytes."""
     return {
         "id": statement.id_hex,
         "subject": statement.sub,
         "by": statement.iss,
         "time_ms": kept.at_s * 1000,
-        **said,
+        **fields,
         "statement": base64.b64encode(kept.signed).decode(),
     }

@@ -433,7 +433,7 @@ def network_terms(
 @click.argument("files", nargs=-1, required=True, type=_FILE)
 @click.option(
     "--fingerprint",
-    "heard",
+    "received_codes",
     multiple=True,
     metavar="DIGITS",
     help="The digits that the other side reads to you.",
@@ -450,7 +450,7 @@ def network_terms(
 def network_agree(
     directory: Path,
     files: tuple[Path, ...],
-    heard: tuple[str, ...],
+    received_codes: tuple[str, ...],
     as_json: bool,
     copy_from: tuple[str, ...],
     no_copy: bool,
@@ -480,8 +480,8 @@ def network_agree(
         ceremony = FoundingCeremony.load(directory)
         terms, parts = _read_exchanged_files(files)
         agreement = ceremony.agreement(terms, parts, time.time_ns() // 1_000_000)
-        if heard:
-            made = ceremony.conclude(agreement, heard, sources)
+        if received_codes:
+            made = ceremony.conclude(agreement, received_codes, sources)
     except (ConfigError, Malformed) as error:
         _usage_error(str(error))
     except Untrue as error:

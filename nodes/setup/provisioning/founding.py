@@ -246,14 +246,14 @@ class FoundingCeremony:
         return Agreement.of(terms, [self.part, *parts])
 
     def conclude(
-        self, agreement: Agreement, heard: Sequence[str], copy_from: Sequence[Mapping[str, str]] | None = None
+        self, agreement: Agreement, received_codes: Sequence[str], copy_from: Sequence[Mapping[str, str]] | None = None
     ) -> Network:
-        """Write the nodes' files, if `heard` has the fingerprints that the other authorities have read out.
+        """Write the nodes' files, if `received_codes` has the fingerprints that the other authorities have read out.
 
         `copy_from` lists the gateways from which this authority's gateways copy attachments; by default, those in the
         others' parts. On Untrue, Malformed or ConfigError, nothing has been written.
         """
-        agreement.check_heard(self.part.name, heard)
+        agreement.check_received_codes(self.part.name, received_codes)
         if self.network.genesis.exists():
             raise ConfigError(
                 f"{self.network.genesis}: already exists: this folder belongs to a network. For another one, "

@@ -395,12 +395,12 @@ class Agreement:
         """The fingerprint that each authority reads out to the others, by the authority's name."""
         return {part.name: fingerprint(self.text(), part.name) for part in self.parts}
 
-    def check_heard(self, own: str, heard: Iterable[str]) -> None:
-        """Check that `heard` has the fingerprints of all authorities except `own`. Raises Untrue or Malformed."""
+    def check_received_codes(self, own: str, received_codes: Iterable[str]) -> None:
+        """Check that `received_codes` has the fingerprints of all authorities except `own`. Raises Untrue or Malformed."""
         by_fingerprint = {code: name for name, code in self.codes.items()}
         others = sorted(set(self.codes) - {own})
         missing = set(others)
-        for text in heard:
+        for text in received_codes:
             name = by_fingerprint.get(_grouped(_digits(text)))
             if name == own:
                 raise Untrue(
@@ -457,9 +457,9 @@ def _grouped(digits: str) -> str:
     return "-".join(digits[at : at + CODE_GROUP] for at in range(0, CODE_DIGITS, CODE_GROUP))
 
 
-def _digits(heard: str) -> str:
+def _digits(received_codes: str) -> str:
     """Normalise a typed fingerprint to ASCII digits, ignoring spaces and hyphens."""
-    digits = re.sub(r"[\s-]", "", unicodedata.normalize("NFKC", heard[:400]))
+    digits = re.sub(r"[\s-]", "", unicodedata.normalize("NFKC", received_codes[:400]))
     if len(digits) != CODE_DIGITS or not digits.isascii() or not digits.isdigit():
-        raise Malformed("bad_fingerprint", f"fingerprint: expected {CODE_DIGITS} digits, got {heard[:80]!r}")
+        raise Malformed("bad_fingerprint", f"fingerprint: expected {CODE_DIGITS} digits, got {received_codes[:80]!r}")
     return digits

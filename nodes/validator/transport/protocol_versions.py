@@ -166,12 +166,12 @@ class ProtocolVersions:
         return {member for member in members if self.announced_by(member) is not None or not self._given_up(member)}
 
     def _highest(self, member: str) -> int:
-        said = self.announced_by(member)
-        return self.own.versions.lowest if said is None else said.versions.highest
+        announced = self.announced_by(member)
+        return self.own.versions.lowest if announced is None else announced.versions.highest
 
     def _drop_non_members(self) -> None:
         members = set(self._members())
-        self._announced = {peer: said for peer, said in self._announced.items() if peer in members}
+        self._announced = {peer: announced for peer, announced in self._announced.items() if peer in members}
 
     def _persist(self) -> None:
         """Store the announcements without a sync. If they are lost, peers announce again."""
@@ -187,8 +187,8 @@ class ProtocolVersions:
             self._log.info("effective_protocol_version", version=effective)
 
 
-def _encode(said: dict[str, VersionAnnouncement]) -> bytes:
-    return cbor.encode({peer: [a.versions.lowest, a.versions.highest, a.release] for peer, a in said.items()})
+def _encode(announced: dict[str, VersionAnnouncement]) -> bytes:
+    return cbor.encode({peer: [a.versions.lowest, a.versions.highest, a.release] for peer, a in announced.items()})
 
 
 def _decode(record: bytes | None) -> dict[str, VersionAnnouncement]:
@@ -199,14 +199,14 @@ def _decode(record: bytes | None) -> dict[str, VersionAnnouncement]:
         value = cbor.decode(record, max_bytes=MAX_RECORD_BYTES)
     except Malformed:
         return {}
-    said: dict[str, VersionAnnouncement] = {}
+    announced: dict[str, VersionAnnouncement] = {}
     for peer, fields in value.items() if isinstance(value, dict) else ():
         if not isinstance(peer, str) or not isinstance(fields, list) or len(fields) != 3:
             continue
         lowest, highest, release = fields
         if type(lowest) is int and type(highest) is int and isinstance(release, str):
             try:
-                said[peer] = announcement_of(lowest, highest, release)
+                announced[peer] = announcement_of(lowest, highest, release)
             except ValueError:
                 continue
-    return said
+    return announced

@@ -170,7 +170,7 @@ class Case:
         return self._report(turn.last, halt)
 
     def _require_mass(self, turn: _Turn) -> Decision | _Rule:
-        needs_mass = turn.due and not turn.precedes_offer and not self._is_vouched_weighing(turn.due)
+        needs_mass = turn.due and not turn.precedes_offer and not self._is_confirmed_weighing(turn.due)
         return self._report(turn.last, NO_MASS) if needs_mass and self.lacks_mass() else _Rule.DOES_NOT_APPLY
 
     def _require_equipment_read(self, turn: _Turn) -> Decision | _Rule:
@@ -255,7 +255,7 @@ class Case:
     def lacks_mass(self) -> bool:
         return self.lane.rules.weighs and self.visit.seen.mass_g is None
 
-    def _is_vouched_weighing(self, step: str) -> bool:
+    def _is_confirmed_weighing(self, step: str) -> bool:
         """An officer cannot sign the weighing of an empty vehicle in the lane's place, and names the lane instead."""
         return step in (WEIGH_IN, WEIGH_OUT) and is_sent_here(self.lane.terminal, self.view, self.lane.now_ms)
 

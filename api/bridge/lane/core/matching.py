@@ -176,8 +176,8 @@ def _bind(lane: LaneContext, visit: Visit, view: MovementView, known: Sequence[M
     visit.identity.foreign = foreign_identifiers(lane.rules, visit, view, known)
     seen = attributed_plates(visit, view["vehicle"], view["trailer"] or "").without(visit.identity.foreign)
     own = identifiers_of(view)
-    heard = (notice for notice in lane.state.notices if notice.kind == "seal" and ("seal", notice.subject) in own)
-    broken = {notice.subject: notice.what for notice in heard if was_sealed(view, notice.heard_ms)}
+    received = (notice for notice in lane.state.notices if notice.kind == "seal" and ("seal", notice.subject) in own)
+    broken = {notice.subject: notice.what for notice in received if was_sealed(view, notice.heard_ms)}
     visit.seen = replace(seen, seals=worst_states((*seen.seals.items(), *broken.items())))
     ucrs = (declaration["ucr"] for declaration in view["declarations"])
     identify(lane, visit, view["mrn"], plates_of(view), (*(text for _, text in own), *ucrs))

@@ -78,12 +78,12 @@ class OnlineJudge:
     def _needs_plates(self, visit: Visit, views: Sequence[MovementView]) -> bool:
         """Return whether it matters which other trucks are under way."""
         state = self._lane.state
-        heard: list[Notice | Suspicion] = [*state.notices, *state.suspicions]
+        received: list[Notice | Suspicion] = [*state.notices, *state.suspicions]
         names = [
-            *(each.subject for each in heard),
+            *(each.subject for each in received),
             *(name for hold in state.holds.values() for name in hold.names),
         ]
-        if any(each.heard_during for each in heard):
+        if any(each.heard_during for each in received):
             return True
         own = {READING + plate for view in views for plate in plates_of(view)}
         if any(name.startswith(READING) and name not in own and visit.concerns(name) for name in names):

@@ -89,7 +89,7 @@ class VisitTracker:
         self._queued: LaneReadings | None = None  # the mass of the vehicle behind one that has driven on
         self._after_gap: list[DeviceReading] = []  # readings whose vehicle is not known yet
         self._trusted_s = _BLIND_S
-        self._vouched: Visit | None = None
+        self._confirmed: Visit | None = None
         self.is_scale_lost = False
         if state.position in BEHIND_OPEN_BARRIER:
             self._departed_ms = now_ms
@@ -107,7 +107,7 @@ class VisitTracker:
 
     @property
     def is_misplaced(self) -> bool:
-        is_doubted = self.sensors.presence in _MISPLACED and self._vouched is not self._state.waiting
+        is_doubted = self.sensors.presence in _MISPLACED and self._confirmed is not self._state.waiting
         return is_doubted and self._state.position is not State.AT_BARRIER
 
     @property
@@ -214,7 +214,7 @@ class VisitTracker:
         if self._state.position is State.FOLLOWING:
             self._fire(Event.GONE)
         self._after_gap = []
-        self._vouched = None
+        self._confirmed = None
         if (front := self.front) is not None:
             front.gap_ms = self.now_ms
             unnamed_yes = (front.name, YES, False)
@@ -290,7 +290,7 @@ class VisitTracker:
         self._had_stood = self._has_stood()
         self._may_flicker = presence in (NONE, PARTIAL) and (sensors.is_occupied or presence == PARTIAL)
         sensors.sense(presence, self.now_ms)
-        self._vouched = None
+        self._confirmed = None
         if before in (PARTIAL, SEVERAL):
             self._end_misplacement()
         if presence == NONE and sensors.load_g:
@@ -468,7 +468,7 @@ class VisitTracker:
         """Take an officer's word that the waiting vehicle stands in the lane. It replaces a sensor, but not a mass."""
         if self._state.position is State.FOLLOWING:
             self._fire(Event.NEXT_LOAD if self.sensors.load_g else Event.VACANT)
-        self._vouched = self._state.waiting
+        self._confirmed = self._state.waiting
         self.tick(self.now_ms)
 
     def release(self, outcome: Outcome) -> None:

@@ -74,8 +74,8 @@ class Row:
 def propose_rows(table: Table) -> list[Row]:
     """Fill in the layout's rows, and return them."""
     rows, mapping = list(_rows(table)), table.mapping
-    said = {row.number: table.stated_role(row.number, row.label if row.figures else "") for row in rows}
-    stated = _of_other_consignments(table, rows, mapping) | {at: Role(role) for at, role in said.items() if role}
+    role_texts = {row.number: table.stated_role(row.number, row.label if row.figures else "") for row in rows}
+    stated = _of_other_consignments(table, rows, mapping) | {at: Role(role) for at, role in role_texts.items() if role}
     decided = dict(_recalled(table, rows, stated)) | stated
     decided |= {number: Role.ITEM for number, role in decided.items() if role is Role.SAME_GOODS}
     _Sorter(table, decided).sort(rows)

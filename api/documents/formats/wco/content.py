@@ -118,17 +118,17 @@ class ContentReader:
         """Return a field's value and element from the highest rank that has one. Conflicting values are a problem."""
         to = f"content.{name}"
         for rank, paths in enumerate(ranks):
-            said = [(text, at) for path in paths for at in self._at(path) if (text := read(at, rank))]
-            if not said:
+            stated = [(text, at) for path in paths for at in self._at(path) if (text := read(at, rank))]
+            if not stated:
                 continue
-            first, at = said[0]
-            for text, other in said[1:]:
+            first, at = stated[0]
+            for text, other in stated[1:]:
                 if text.casefold() != first.casefold():
                     self._leaves.fault(other, to, Message("wco.two_values", name=name, first=first, second=text))
                     return "", at
-            if field_locations.ITEM in at.pattern and len(said) < self._items:
+            if field_locations.ITEM in at.pattern and len(stated) < self._items:
                 self.notes.append(
-                    f"{to} is {first}: {len(said)} of {self._items} items give this value, and the others none"
+                    f"{to} is {first}: {len(stated)} of {self._items} items give this value, and the others none"
                 )
             return first, at
         return "", None

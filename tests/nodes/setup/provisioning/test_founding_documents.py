@@ -255,34 +255,34 @@ def agreement() -> Agreement:
 
 def test_our_own_fingerprint_is_not_accepted_as_the_other_sides(agreement: Agreement) -> None:
     with pytest.raises(Untrue, match="is what kz-kgd reads out itself"):
-        agreement.check_heard("kz-kgd", [agreement.codes["kz-kgd"]])
+        agreement.check_received_codes("kz-kgd", [agreement.codes["kz-kgd"]])
 
 
 def test_a_wrong_fingerprint_is_refused_without_revealing_the_right_one(agreement: Agreement) -> None:
     right = agreement.codes["cn-gacc"]
     wrong = right[:-1] + str((int(right[-1]) + 1) % 10)
     with pytest.raises(Untrue, match="is not what cn-gacc reads out") as raised:
-        agreement.check_heard("kz-kgd", [wrong])
+        agreement.check_received_codes("kz-kgd", [wrong])
     assert right not in str(raised.value)
     with pytest.raises(Untrue, match="is not what cn-gacc reads out"):
-        agreement.check_heard("kz-kgd", [right, wrong])
+        agreement.check_received_codes("kz-kgd", [right, wrong])
     for text in ("", right[:-1], right + "1", right[:-1] + "x", right[:-1] + "\x1b"):
         with pytest.raises(Malformed, match="expected 30 digits"):
-            agreement.check_heard("kz-kgd", [text])
+            agreement.check_received_codes("kz-kgd", [text])
 
 
 def test_the_right_fingerprint_is_accepted_with_any_spacing_and_digit_forms(agreement: Agreement) -> None:
     right = agreement.codes["cn-gacc"]
     wide = "".join(chr(ord(each) + 0xFEE0) for each in right)  # as a Chinese keyboard may write them
     for text in (right, right.replace("-", " "), right.replace("-", ""), f" {right} ", wide):
-        agreement.check_heard("kz-kgd", [text])
+        agreement.check_received_codes("kz-kgd", [text])
 
 
 def test_with_three_authorities_both_other_fingerprints_are_required() -> None:
     three = Agreement.of(TERMS, [KZ.part, CN.part, KG.part])
     with pytest.raises(Untrue, match="expected what kg-gts reads out, too"):
-        three.check_heard("kz-kgd", [three.codes["cn-gacc"]] * 2)
-    three.check_heard("kz-kgd", [three.codes["kg-gts"], three.codes["cn-gacc"]])
+        three.check_received_codes("kz-kgd", [three.codes["cn-gacc"]] * 2)
+    three.check_received_codes("kz-kgd", [three.codes["kg-gts"], three.codes["cn-gacc"]])
 
 
 def test_fingerprints_are_stable_across_releases() -> None:
