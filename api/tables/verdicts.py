@@ -45,22 +45,22 @@ def affected_movements(database: TablesDatabase, changes: Mapping[str, bytes | N
         elif key.startswith(declaration_key("")):
             ucr = key.removeprefix(declaration_key(""))
             mrns.update(mrn for (mrn,) in database.sql.execute("SELECT mrn FROM loads WHERE ucr = ?", [ucr]))
-        elif key.startswith(OfficialDocument.key("")) and _changes_standing(database.state(key), raw):
+        elif key.startswith(OfficialDocument.key("")) and _changes_status(database.state(key), raw):
             documents.append(key)
     return sorted(mrns.union(dependent_movements(_StoredState(database), documents)))
 
 
-def _changes_standing(before: bytes | None, after: bytes | None) -> bool:
+def _changes_status(before: bytes | None, after: bytes | None) -> bool:
     """Every truck changes its permit's record, but that seldom matters to the other trucks."""
 
-    def standing(document: OfficialDocument) -> tuple[object, ...]:
+    def status(document: OfficialDocument) -> tuple[object, ...]:
         return document.history, document.recognition, document.notes, bool(of_overdraft(document))
 
     if before is None or after is None:
         return False
     documents = OfficialDocument.decode(before), OfficialDocument.decode(after)
     try:
-        return standing(documents[0]) != standing(documents[1])
+        return status(documents[0]) != status(documents[1])
     except Exception as error:
         contain(error)
         return True  # each verdict that meets the same error is then set aside

@@ -47,7 +47,7 @@ import structlog
 
 from comity._api.gateway.files.attachment_index import AttachmentIndex
 from comity._api.gateway.files.signed_records import SignedRecords
-from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow, add_signed, standing_legal_holds
+from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow, add_signed, legal_holds_in_force
 from comity._api.gateway.files.storage import settings
 from comity._api.gateway.files.storage.interfaces import BlobStore, Database
 from comity._api.gateway.files.storage.journal import Journal, Row
@@ -187,7 +187,7 @@ class _Signed:
         with self.database.transaction(records._table) as db:
             found = records._select(", ".join(SignedRow._fields), "number > 0 ORDER BY number")
             present, added = [SignedRow(*row) for row in found], [signed_row(row) for row in self.lacking(rows)]
-            wanted = standing_legal_holds(present + added) if self.name == HOLDS else None
+            wanted = legal_holds_in_force(present + added) if self.name == HOLDS else None
             add_signed(db, records._table, present, added, wanted)
 
 

@@ -118,7 +118,7 @@ class LegalHolds(SignedRequests):
         if hold.lifts is not None:  # it must also name the holds that an old database lacks
             await self._sync_journal(self._store, RECORDS)
         # This waits for no sweep or erasure in progress: they find the holds changed, and decide again.
-        taken = await self.keep(statement, hold.lifts is not None, partial(self._check_against_standing, hold))
+        taken = await self.keep(statement, hold.lifts is not None, partial(self._check_against_holds_in_force, hold))
         await self._sync_journal(self._store, RECORDS)
         return taken
 
@@ -129,17 +129,17 @@ class LegalHolds(SignedRequests):
                 return await attempt(await in_storage_thread(self.records.version))
         raise Problem("overloaded", "legal holds are being changed", retry_after_ms=1_000)
 
-    def _check_against_standing(self, hold: HoldStatement) -> None:
+    def _check_against_holds_in_force(self, hold: HoldStatement) -> None:
         subject = hold.statement.sub
-        standing = {parse_hold(each.signed).statement.id for each in self.records.open(subject)}
+        in_force = {parse_hold(each.signed).statement.id for each in self.records.open(subject)}
         if hold.lifts is not None:
-            if set(hold.lifts) != standing:
+            if set(hold.lifts) != in_force:
                 raise Problem(
                     "holds_differ",
-                    f"{len(standing)} holds are in force on {subject}, and the request to lift them names "
+                    f"{len(in_force)} holds are in force on {subject}, and the request to lift them names "
                     "different ones",
                 )
-        elif len(standing) >= MAX_HOLDS:
+        elif len(in_force) >= MAX_HOLDS:
             raise Problem("overloaded", f"{MAX_HOLDS} holds are in force on {subject}", retry_after_ms=60_000)
 
     async def _is_known(self, subject: str) -> bool:
@@ -149,14 +149,14 @@ class LegalHolds(SignedRequests):
             return True
         return bool(await in_storage_thread(require_store(self._store).about, subject))
 
-    async def standing(self, subject: str = "") -> list[StoredRequest]:
+    async def in_force(self, subject: str = "") -> list[StoredRequest]:
         """Return the holds that have not been lifted: on one subject, or on all if `subject` is empty."""
         return await in_storage_thread(self.records.open, subject)
 
     async def held(self) -> HoldCoverage:
         """Return what the active holds cover. Raises Problem if the validators cannot be queried."""
         subjects: dict[str, str] = {}
-        for kept in await self.standing():
+        for kept in await self.in_force():
             held = parse_hold(kept.signed).statement.sub
             subjects.setdefault(held, held)
             if is_participant_id(held):
@@ -217,10 +217,10 @@ class LegalHolds(SignedRequests):
 
     async def check_not_held(self, subject: str) -> None:
         """Raise Problem("held") if this exact subject is under a legal hold, with who placed it, when and why."""
-        standing = await self.standing(subject)
-        if standing:
-            hold = parse_hold(standing[0].signed)
-            day = time_text(standing[0].at_s, DAY)
+        in_force = await self.in_force(subject)
+        if in_force:
+            hold = parse_hold(in_force[0].signed)
+            day = time_text(in_force[0].at_s, DAY)
             raise Problem("held", f"{subject} is held since {day} by {hold.statement.iss}: {hold.reason}")
 
 

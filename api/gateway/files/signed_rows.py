@@ -27,7 +27,7 @@ def open_ids(rows: Sequence[SignedRow]) -> set[bytes]:
     return {row.id for position, row in enumerate(rows) if position > last_done.get(row.subject, -1)}
 
 
-def standing_legal_holds(rows: Iterable[SignedRow]) -> set[bytes]:
+def legal_holds_in_force(rows: Iterable[SignedRow]) -> set[bytes]:
     """Return the holds that no lift names. A lift at one gateway does not end a hold that it never saw."""
     distinct = {row.id: row for row in rows}.values()
     lifted = {each for row in distinct if row.done for each in parse_hold(row.signed).lifts or ()}
@@ -36,8 +36,8 @@ def standing_legal_holds(rows: Iterable[SignedRow]) -> set[bytes]:
 
 def held_subjects(rows: Sequence[SignedRow]) -> dict[str, int]:
     """Return the subjects of the standing holds, and since when each has been held."""
-    standing = standing_legal_holds(rows)
-    return {row.subject: row.at_s for row in sorted(rows, key=lambda row: -row.at_s) if row.id in standing}
+    in_force = legal_holds_in_force(rows)
+    return {row.subject: row.at_s for row in sorted(rows, key=lambda row: -row.at_s) if row.id in in_force}
 
 
 def append_signed(db: Transaction, table: str, rows: Iterable[SignedRow]) -> None:

@@ -245,7 +245,7 @@ class LedgerHolds:
             trips = self._unreadable.map({row.key: row.value for row in reply.records}, decode_movement)
             for trip in trips.values():
                 with self._unreadable.skipping(movement_key(trip.plan.mrn)):
-                    await self._apply(await self._standing_stop(trip), end)
+                    await self._apply(await self._stop_in_force(trip), end)
             if not reply.more:
                 return LogPosition(await self._first_entry_since(self._access.now_s - READ_BACK_S, end), end)
             after = reply.records[-1].position
@@ -270,7 +270,7 @@ class LedgerHolds:
             raise gap
         return first
 
-    async def _standing_stop(self, trip: Movement) -> list[FeedEntry]:
+    async def _stop_in_force(self, trip: Movement) -> list[FeedEntry]:
         timeline = timeline_of(trip)
         signers = await self._pool.records({participant_key(step.by) for step in timeline.steps if step.by})
         stop = standing_stops(WorkingSet(signers), timeline).get(self._authority)

@@ -60,29 +60,27 @@ def open_findings(view: MovementView) -> tuple[str, ...]:
     return tuple(dict.fromkeys(each["kind"] for each in view["finding_details"] if each["open"]))
 
 
-def _waits_for(event: str, standing: MovementStatus) -> bool:
+def _waits_for(event: str, status: MovementStatus) -> bool:
     """Return whether the movement expects this event. For an overdue movement, that depends on which leg is late."""
-    on_other_leg = standing.state == escort.OVERDUE and (standing.came_from == escort.HANDED_OVER) != (
-        event == "arrive"
-    )
-    return standing.state in _EXPECTING_STATES[event] and not on_other_leg
+    on_other_leg = status.state == escort.OVERDUE and (status.came_from == escort.HANDED_OVER) != (event == "arrive")
+    return status.state in _EXPECTING_STATES[event] and not on_other_leg
 
 
-def next_event(signs: tuple[str, ...], standing: MovementStatus) -> str | None:
+def next_event(signs: tuple[str, ...], status: MovementStatus) -> str | None:
     """Return the event that this lane should sign now, or None if the movement expects none of its events."""
     for event in signs:
-        if _waits_for(event, standing) and not (event == "reach_border" and standing.gate_at_border):
+        if _waits_for(event, status) and not (event == "reach_border" and status.gate_at_border):
             return event
     return None
 
 
-def has_passed_lane(signs: tuple[str, ...], standing: MovementStatus) -> bool:
+def has_passed_lane(signs: tuple[str, ...], status: MovementStatus) -> bool:
     """Return whether the movement has completed the last event of this lane, and nothing blocks it."""
-    if standing.findings or standing.state in (escort.HELD, escort.DISPUTED):
+    if status.findings or status.state in (escort.HELD, escort.DISPUTED):
         return False
     if signs[-1] == "reach_border":
-        return standing.gate_at_border
-    return standing.state in _STATES_AFTER[signs[-1]]
+        return status.gate_at_border
+    return status.state in _STATES_AFTER[signs[-1]]
 
 
 def reads_seals(signs: tuple[str, ...]) -> bool:

@@ -35,7 +35,7 @@ from comity._api.gateway.files.signed_rows import (
     SignedRow,
     append_signed,
     held_subjects,
-    standing_legal_holds,
+    legal_holds_in_force,
 )
 from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES
 from comity._api.gateway.files.storage.missing_files import (
@@ -301,7 +301,7 @@ def _may_have_been_held(saved: SourceFolder, known: list[SignedRow]) -> Callable
     Only a gateway can tell all that a hold covers. So a hold that only the backup has puts every deletion in doubt.
     """
     rows = known + saved.signed(HOLDS)
-    has_late_holds, held = bool(standing_legal_holds(rows) - {row.id for row in known}), held_subjects(rows)
+    has_late_holds, held = bool(legal_holds_in_force(rows) - {row.id for row in known}), held_subjects(rows)
 
     def test(sha256: bytes, deleted_s: int) -> bool:
         since_s = _backup.held_since_s(saved.root, sha256.hex(), held)

@@ -49,7 +49,7 @@ from itertools import chain
 
 from comity._api.gateway.files.attachment_index import IndexedFile
 from comity._api.gateway.files.backup import Progress
-from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, standing_legal_holds
+from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, legal_holds_in_force
 from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES, AttachmentInfo, decode_stored
 from comity._api.gateway.files.storage.interfaces import BUCKET, StorageUnavailable, hash_in
 from comity._api.gateway.files.store import subject_in
@@ -112,8 +112,8 @@ def move_in(
 
 def _refuse_late_holds(folders: Sequence[SourceFolder], shared: SharedState) -> None:
     present = shared.signed(HOLDS)
-    standing = standing_legal_holds(chain(present, *(folder.signed(HOLDS) for folder in folders)))
-    new = standing - {row.id for row in present}
+    in_force = legal_holds_in_force(chain(present, *(folder.signed(HOLDS) for folder in folders)))
+    new = in_force - {row.id for row in present}
     for folder in folders:
         if subjects := sorted({row.subject for row in folder.signed(HOLDS) if row.id in new}):
             erased = [each for byte in FIRST_BYTES for each in shared.deleted(byte).keys() & set(folder.hashes(byte))]

@@ -15,7 +15,7 @@ from comity._api.documents.attachments.holds import MAX_HOLDS, parse_hold
 from comity._api.gateway.files import truck_hold_backup
 from comity._api.gateway.files.notices import LASTING_KINDS, LONGEST_TTL_S
 from comity._api.gateway.files.opening_log import LoggedOpening
-from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow, add_signed, open_ids, standing_legal_holds
+from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow, add_signed, legal_holds_in_force, open_ids
 from comity._api.gateway.files.storage.interfaces import Database
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder
@@ -58,7 +58,7 @@ def merge_signed(table: str, folders: Sequence[SourceFolder], shared: SharedStat
             merged.setdefault(row.id, row)
         rows = list(merged.values())
         added = rows[len(present) :]
-        wanted = standing_legal_holds(rows) if table == HOLDS else _open_erasures(present, sources)
+        wanted = legal_holds_in_force(rows) if table == HOLDS else _open_erasures(present, sources)
         for subject, count in Counter(merged[each].subject for each in wanted).most_common(1):
             if table == HOLDS and count > MAX_HOLDS:
                 raise Misuse(f"{count} holds would stand on {subject}, and a lift names at most {MAX_HOLDS}: lift some")
