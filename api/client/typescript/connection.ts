@@ -36,7 +36,14 @@ import {
   readStatement,
   type Statement,
 } from "./identity.js";
-import { type Assignment, leavesImportOpen, refuseAmbiguousImport, type Trial, trialBody, warnIfTrucksAreFreed } from "./imports.js";
+import {
+  type Assignment,
+  leavesImportOpen,
+  refuseAmbiguousImport,
+  type Trial,
+  trialBody,
+  warnIfTrucksAreFreed,
+} from "./imports.js";
 import { type LodgedContent, Lodging, type LodgingOptions } from "./lodging.js";
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";

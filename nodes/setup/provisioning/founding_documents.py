@@ -396,7 +396,7 @@ class Agreement:
         return {part.name: fingerprint(self.text(), part.name) for part in self.parts}
 
     def check_received_codes(self, own: str, received_codes: Iterable[str]) -> None:
-        """Check that `received_codes` has the fingerprints of all authorities except `own`. Raises Untrue or Malformed."""
+        """Check that the codes are the fingerprints of all authorities except `own`. Raises Untrue or Malformed."""
         by_fingerprint = {code: name for name, code in self.codes.items()}
         others = sorted(set(self.codes) - {own})
         missing = set(others)
