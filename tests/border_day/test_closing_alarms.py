@@ -355,7 +355,7 @@ def test_the_command_names_all_that_the_other_lanes_must_stop(site):
 
 def test_lifting_the_stop_at_another_lane_leaves_the_hold_that_has_replaced_it(site):
     site.command(*raise_alarm(site, is_cut_off=True), "--truck", PLATE, "--unexpected", status=0)
-    site.command("stop", PLATE, site.second.file, *REASON, status=0)
+    site.command("stop", PLATE, site.second.file, "--without-pass", *REASON, status=0)
     reconnect(site)
     assert "keeps the hold" in site.command("lift", PLATE, site.first.file, site.second.file, status=0).output
     mrn = trip(site.ledger, "started")

@@ -443,7 +443,7 @@ def test_a_lifting_says_how_its_alarm_was_answered(site, mrn):
 
 
 def test_a_lanes_own_stop_is_listed_until_it_is_lifted_there(site):
-    site.command("stop", STRANGER, site.first.file, "--reason", "Veterinary alert", status=0)
+    site.command("stop", STRANGER, site.first.file, "--without-pass", "--reason", "Veterinary alert", status=0)
     site.wait(1, 1)
     assert f"stops {STRANGER}: Veterinary alert" in movement(site, "holds", "905 trk").stdout
     assert STRANGER not in movement(site, "holds", PLATE).stdout

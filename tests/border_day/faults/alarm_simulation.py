@@ -186,7 +186,7 @@ class AlarmSimulation:
             is_right_truck = self.story.officer_names != "wrong truck"
             self._stopped_by_hand = [*names, *[TRAILER] * ("trailer" in advice and is_right_truck)]
         for name in self._stopped_by_hand:
-            self._site.command("stop", name, self._site.second.file, *REASON, status=0)
+            self._site.command("stop", name, self._site.second.file, "--without-pass", *REASON, status=0)
 
     def _lift_stops_by_hand(self):
         for name in dict.fromkeys(self._stopped_by_hand):

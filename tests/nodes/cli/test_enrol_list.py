@@ -23,7 +23,7 @@ def test_a_registrar_among_trucks_is_enrolled_only_if_a_person_confirms_it(
     truck, hidden = (PrivateKey.generate().public for _ in range(2))
     sheet = tmp_path / "trucks.csv"
     sheet.write_text(f"id,key,role\nkz/a,{truck.cose_key.hex()},\nkz/b,{hidden.cose_key.hex()},customs.registrar")
-    client = SimpleNamespace(participant=lambda _: {"record": {"country": "KZ"}})
+    client = SimpleNamespace(participant=lambda _: {"record": {"authority": "kz-kgd", "country": "KZ"}})
     monkeypatch.setattr(_enrol_list, "open_client", lambda *_: nullcontext(client))
     monkeypatch.setattr(_enrol_list, "corridor_in_force", lambda _: pilot_corridor())
     monkeypatch.setattr(_enrol_list, "private_key", lambda _: None)

@@ -10,7 +10,7 @@ import pytest
 from comity._nodes.demo.authoring.scaling import with_crossings
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
-from comity._nodes.demo.authority_outage import OutageObservations, _can_be_told, _unheard
+from comity._nodes.demo.authority_outage import OutageObservations, _can_be_reported, _unheard
 from comity._nodes.demo.delivery import TemporaryFailure
 from tests.support.nodes.memory_ledger import make_stage
 
@@ -32,7 +32,7 @@ async def test_only_http_devices_on_the_running_side_learn_the_missing_authority
         trucks = {**scenario.trucks, truck.id: replace(truck, link=link)}
         stage.scenario = replace(scenario, trucks=trucks)
         stage.devices[truck.id].authority = ground
-        assert _can_be_told(stage, truck.id, AWAY) is told, (link, ground)
+        assert _can_be_reported(stage, truck.id, AWAY) is told, (link, ground)
 
 
 async def test_the_check_does_not_wait_for_devices_that_cannot_learn_it(scenario: Scenario, tmp_path: Path) -> None:

@@ -1,11 +1,11 @@
 """The console in a real browser, served by a `local_gateway`. No validator runs, and the test writes the ledger.
 
-    def test_a_declarant_sees_their_declaration(computers):
-        with local_console() as console:
-            ucr = console.post.declare(30)
-            page = console.enter(computers, AGRO, "declarations")
+def test_a_declarant_sees_their_declaration(computers):
+    with local_console() as console:
+        ucr = console.post.declare(30)
+        page = console.enter(computers, AGRO, "declarations")
 
-            expect(page.locator("main")).to_contain_text(ucr)
+        expect(page.locator("main")).to_contain_text(ucr)
 """
 
 from __future__ import annotations

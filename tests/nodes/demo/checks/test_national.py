@@ -14,7 +14,7 @@ from comity._nodes.demo.authoring.scaling import with_crossings
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.toml_reader import ScenarioError
-from comity._nodes.demo.checks.national import _check_content, _check_released, _Consignment
+from comity._nodes.demo.checks.national import _check_content, _check_released, _NationalDeclaration
 from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.run import SHORT_TRUCKS
 from comity._nodes.demo.steps import CheckFailed
@@ -29,7 +29,7 @@ def test_a_shipped_file_imports_cleanly_and_is_checked_against_the_scenario(decl
     options = ImportOptions(home="a", partner="b", goods=[InputFile(files.invoice.read_bytes())])
     result = import_file(InputFile(files.file.read_bytes()), options)
     assert (result.format, result.problems, result.warnings) == (expected, (), ())
-    consignment = _Consignment(declared, files, "b", tmp_path, content=result.payload["content"])
+    consignment = _NationalDeclaration(declared, files, "b", tmp_path, content=result.payload["content"])
     _check_content(consignment)
     with pytest.raises(CheckFailed, match=r"gross_mass_g is \d+, the scenario has 1$"):
         _check_content(replace(consignment, declared=replace(declared, gross_mass_g=1)))
