@@ -60,8 +60,15 @@ class Enrolment:
         fields = {"key": self.key, "roles": list(self.roles), "post": self.post, "steps": with_steps and self.steps}
         return Draft("registry.enrol", self.id, {name: value for name, value in fields.items() if value})
 
+    def awaits_its_post(self, corridor: Corridor) -> bool:
+        """Return whether this is a lane at the border whose post is not agreed. It is not enrolled until then."""
+        is_border_lane = any(step in BORDER_STEPS for step in self.steps)
+        return is_border_lane and bool(self.post) and corridor.post(self.post) is None
+
     def open_question(self, authority: str, corridor: Corridor) -> str | None:
         """Return what the file has yet to say about a terminal, or None."""
+        if self.awaits_its_post(corridor):
+            return None
         gap = terminal_gap(self.id, authority, {"roles": self.roles, "steps": self.steps, "post": self.post}, corridor)
         return None if gap is None else f"{self.id}: {_QUESTIONS[gap]}"
 
@@ -119,8 +126,7 @@ class LedgerView:
 
     def compare(self, wanted: Enrolment) -> Iterator[Draft | str]:
         """Yield what to sign, and a text for each difference that a person must decide."""
-        is_border_lane = any(step in BORDER_STEPS for step in wanted.steps)
-        if is_border_lane and wanted.post and self.corridor.post(wanted.post) is None:
+        if wanted.awaits_its_post(self.corridor):
             yield f"{wanted.id} is left as it is, because {wanted.post} is no post of the corridor"
             return
         record = self.record(wanted.id)

@@ -183,7 +183,8 @@ def test_a_replaced_key_is_named_while_it_stays_active_and_a_spare_one_is_not(ch
     old = PrivateKey.from_pem(path.read_bytes())
     new, spare = (PrivateKey.generate(EDDSA) for _ in range(2))
     path.write_bytes(new.to_pem())
-    record = {"keys": [key_view(old, **changes), key_view(new), key_view(spare)], "roles": ["terminal"], "post": ""}
+    keys = [key_view(old, **changes), key_view(new), key_view(spare)]
+    record = {"authority": "ru-fts", "keys": keys, "roles": ["terminal"], "post": ""}
     ledger = LedgerView(mock.MagicMock())
     ledger.record = {"ru/lane/yard": record}.get
     for _ in ("before it is applied", "afterwards"):

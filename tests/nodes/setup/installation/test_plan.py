@@ -299,6 +299,8 @@ def test_an_installation_of_0_7_0_keeps_what_was_changed_on_its_machine(tmp_path
     script = EARLIER_INSTALLATION.format(host=inspect.getsource(RecordingHost))
     Checkout(RELEASES["0.7.0"], tmp_path / "earlier").python("-c", script)
     edit(FILE, '"seal"]\n', '"seal"]\ncustoms_lane = true\n')
+    for path in (FILE, *HOME.glob("lanes/*/lane.toml")):
+        path.write_text(re.sub("(?m)^signs =", 'runs_without = ["entry_signal"]\nsigns =', path.read_text()))
     validator = HOME / "validators/ru-fts-1"
     run_command("certificate", "node", "renewed", "--name", "ru-fts-1", "--ca", "ru-fts/authorities/ru-fts", status=0)
     shutil.copytree("renewed", validator, dirs_exist_ok=True)

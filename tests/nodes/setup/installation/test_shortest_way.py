@@ -39,6 +39,7 @@ machine = "post"
 post = "RU/KANIKURGAN@50205000,127640000"
 signs = ["reach_border", "offer"]
 listen = "127.0.0.1:8091"
+runs_without = ["presence", "entry_signal", "rear_camera", "second_identifier"]
 readings = [
   { name = "plates", kind = "vehicle", field = "plate", country = "RU" },
   { name = "seals", kind = "seals", field = "tags" },
