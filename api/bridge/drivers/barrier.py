@@ -10,7 +10,7 @@ from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.drivers.http_device import RESPONSE_TIMEOUT_S, HttpCommand
 from comity._api.bridge.drivers.mqtt import Broker, BrokerRefused, MqttListener, publish_once
 from comity._api.bridge.drivers.mqtt_connection import Unacknowledged
-from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, is_refusal, session
+from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, is_refusal, read_measured, session
 from comity._api.runtime.redaction import redact
 
 OPEN: Final = b"open"
@@ -86,7 +86,7 @@ class OpcUaBarrier:
                 except Exception as error:
                     may_have_opened = not is_refusal(error)
                     raise
-                if position is not None and not await self._has_risen(position):
+                if position is not None and not await self._has_risen(client, position):
                     may_have_opened = False
                     raise ValueError(
                         f"took the command, but {self.opened_node} is not true after {_RISE_TIMEOUT_S:g} s"
@@ -94,7 +94,7 @@ class OpcUaBarrier:
         except Exception as error:  # asyncua raises errors of many kinds
             raise (AnswerLost if may_have_opened else BarrierFailed)(f"{redact(self.url)}: {explain(error)}") from error
 
-    async def _has_risen(self, position: Any) -> bool:
+    async def _has_risen(self, client: Any, position: Any) -> bool:
         """Poll the limit switch. Return False only if every reading was good, since the arm may have fallen again."""
         from asyncua.ua.uaerrors import UaStatusCodeError
 
@@ -102,7 +102,7 @@ class OpcUaBarrier:
         bad_reading = None
         while True:
             try:
-                if await position.read_value() is True:
+                if (await read_measured(client, [position]))[0] is True:
                     return True
             except UaStatusCodeError as error:
                 bad_reading = error

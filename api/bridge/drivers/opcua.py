@@ -1,9 +1,9 @@
-"""Connects to OPC UA servers, with encryption and a password if configured, and resolves node ids."""
+"""Connects to OPC UA servers, with encryption and a password if configured; resolves node ids and reads values."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import partial
@@ -43,6 +43,9 @@ _REFUSALS: Final = (
     "BadUserAccessDenied",
     "BadWriteNotSupported",
 )
+# OPC 10000-4, StatusCode: the bits that name the status, and those that mark a value as stuck at its upper limit.
+_STATUS_NAME_BITS: Final = 0xFFFF0000
+_AT_UPPER_LIMIT: Final = 0x0600
 _HINTS: Final = {
     "No matching endpoints": "set `security` and `security_mode` to what the server offers",
     "BadUserAccessDenied": "check `username` and `password_file`",
@@ -109,6 +112,23 @@ async def find_node(client: Any, node_id: str) -> Any:
         if uri in namespaces:
             return client.get_node(f"ns={namespaces.index(uri)};{found['id']}")
     raise ValueError(f"has no namespace {found['uri']}, only {', '.join(namespaces)}")
+
+
+async def read_measured(client: Any, nodes: Sequence[Any]) -> list[Any]:
+    """Read variables in one request. Raises UaStatusCodeError unless the status of each is plainly Good.
+
+    The other good statuses, such as GoodLocalOverride, mark a value that was not measured.
+    """
+    from asyncua.ua.status_codes import StatusCodes
+    from asyncua.ua.uaerrors import UaStatusCodeError
+
+    answers = await client.read_attributes(nodes)
+    for status in (each.StatusCode.value for each in answers):
+        if status & _STATUS_NAME_BITS:
+            raise UaStatusCodeError(status & _STATUS_NAME_BITS)
+        if status & _AT_UPPER_LIMIT == _AT_UPPER_LIMIT:
+            raise UaStatusCodeError(StatusCodes.BadOutOfRange)
+    return [None if each.Value is None else each.Value.Value for each in answers]
 
 
 def is_refusal(error: Exception) -> bool:

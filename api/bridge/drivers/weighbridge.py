@@ -4,9 +4,9 @@ A mass is reported only when the scale is stable, and only if the mass is new or
 that the scale says so or, if it has no such flag, that its readings stay equal. The reader reconnects indefinitely, and
 reports a weighbridge that sends unknown data or falls silent. `api.bridge.drivers.indicators` has the serial formats.
 
-Source: OPC 40200 (OPC UA for Weighing Technology) 1.01 and 2.00, WeightItemType: the variable CurrentWeight with the
-properties Gross, Net, Tare, WeightStable, Overload, Underload and EngineeringUnits, whose unit is the number of its
-code in UNECE Recommendation 20.
+Source: OPC 40200 (OPC UA for Weighing Technology) 1.00 to 2.00, WeightItemType: the variable CurrentWeight with the
+properties Gross, Net, Tare, WeightStable, Overload, Underload, Invalid (only in 1.00) and EngineeringUnits, whose unit
+is the number of its code in UNECE Recommendation 20.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import Annotated, Any, Final
+from typing import Annotated, Any, Final, TypeGuard
 
 from comity._api.bridge.drivers.indicators import DRIVERS, FrameReader
 from comity._api.bridge.drivers.indicators.described import FrameFormat
 from comity._api.bridge.drivers.indicators.driver import EMPTY_G, GRAMS, OUT_OF_RANGE, Weighing
-from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, session
+from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, read_measured, session
 from comity._api.bridge.health import DEVICE_FAULT, DEVICE_SILENT, DeviceHealth
 from comity._api.runtime.name_lookup import connect_by_name
 from comity._api.runtime.redaction import redact
@@ -38,6 +38,8 @@ SILENCE_S: Final = 10.0
 _KEEPALIVE_OPTIONS: Final = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3))
 # UNECE codes GRM, KGM and TNE, as EUInformation has them: the letters as one number.
 _UNITS: Final = {int.from_bytes(code, "big"): unit for code, unit in ((b"GRM", "g"), (b"KGM", "kg"), (b"TNE", "t"))}
+# The properties that say what a mass means.
+_QUALIFIERS: Final = ("Overload", "Underload", "Invalid", "EngineeringUnits", "Tare", "WeightStable")
 
 # Without a stability flag, a mass is stable after this many readings, over `steady_s`, within one scale division.
 _STEADY_READINGS: Final = 3
@@ -285,12 +287,11 @@ class Weighbridge:
             weight = await find_node(client, source.node)
             current = await weight.read_value()  # fail now if the node does not exist
             parts = {str((await each.read_browse_name()).Name): each for each in await weight.get_properties()}
-            unit = await _unit(parts)
             if source.value not in parts and not isinstance(current, int | float):
                 await client.load_data_type_definitions()  # the mass is only a field of the structured value
             self._log_status("connected")
             while True:
-                weighing = await _read_weighing(client, weight, parts, source.value, unit)
+                weighing = await _read_weighing(client, weight, parts, source.value)
                 self._tap(weighing)
                 self._take(weighing)
                 await asyncio.sleep(POLL_INTERVAL_S)
@@ -329,34 +330,46 @@ async def _receive(reader: asyncio.StreamReader, timeout_s: float) -> bytes:
     return data
 
 
-async def _unit(parts: dict[str, Any]) -> str:
-    if "EngineeringUnits" not in parts:
+def _unit(properties: dict[str, Any]) -> str:
+    if "EngineeringUnits" not in properties:
         return "kg"
-    unit_id = (await parts["EngineeringUnits"].read_value()).UnitId
+    unit_id = getattr(properties["EngineeringUnits"], "UnitId", None)
     if unit_id not in _UNITS:
-        raise ValueError(f"unsupported unit {unit_id}: expected g, kg or t")
+        raise ValueError(f"unsupported unit {unit_id}: set the scale to g, kg or t")
     return _UNITS[unit_id]
 
 
-async def _read_weighing(client: Any, weight: Any, parts: dict[str, Any], value: str, unit: str) -> Weighing:
-    """Read the scale in one request, with its stability flag before and after the mass."""
-    names = [name for name in ("Overload", "Underload", "Tare", "WeightStable") if name in parts]
-    flag_again = [parts["WeightStable"]] if "WeightStable" in parts else []
-    answers = await client.read_attributes([*(parts[name] for name in names), parts.get(value, weight), *flag_again])
-    for each in answers:
-        each.StatusCode.check()
-    values = [None if each.Value is None else each.Value.Value for each in answers]
-    properties, mass = dict(zip(names, values, strict=False)), values[len(names)]
-    if any(properties.get(name, False) is not False for name in ("Overload", "Underload")):
+async def _read_weighing(client: Any, weight: Any, parts: dict[str, Any], value: str) -> Weighing:
+    """Read the scale in one request, and raise an error if the scale disowns its mass.
+
+    A server reads the nodes of a request one by one, so all that qualifies the mass is read before and after it.
+    """
+    names = [name for name in _QUALIFIERS if name in parts]
+    qualifiers = [parts[name] for name in names]
+    # The variable itself has the sensor's status, even if the mass is taken from one of its properties.
+    values = await read_measured(client, [*qualifiers, parts.get(value, weight), weight, *qualifiers])
+    before, after = (dict(zip(names, each, strict=False)) for each in (values, values[len(names) + 2 :]))
+    raised = {name for each in (before, after) for name, flag in each.items() if flag is not False}
+    if raised & {"Overload", "Underload"}:
         return OUT_OF_RANGE
-    tare = properties.get("Tare", getattr(mass, "Tare", None))
+    if "Invalid" in raised:
+        raise ValueError("reports that its mass is invalid")
+    unit = _unit(before)
+    if unit != _unit(after):
+        raise ValueError("has changed its unit during a reading")
+    mass = values[len(names)]
+    tare = before.get("Tare", getattr(mass, "Tare", None))
     mass = getattr(mass, value, mass)
-    if not isinstance(mass, int | float) or not math.isfinite(mass):
+    if not _is_number(mass):
         raise ValueError(f"reports {mass} as its {value.lower()} mass: expected a number")
-    stable = properties["WeightStable"] is True and values[-1] is True if flag_again else None
-    tare_g = round(tare * GRAMS[unit]) if isinstance(tare, int | float) and math.isfinite(tare) else None
+    stable = before["WeightStable"] is True and after["WeightStable"] is True if "WeightStable" in parts else None
+    tare_g = round(tare * GRAMS[unit]) if _is_number(tare) else None
     mass_g = round(mass * GRAMS[unit])
     return Weighing(stable, mass_g, None, tare_g) if value == "Gross" else Weighing(stable, None, mass_g, tare_g)
+
+
+def _is_number(value: object) -> TypeGuard[float]:
+    return isinstance(value, int | float) and not isinstance(value, bool) and math.isfinite(value)
 
 
 async def try_weighbridge(source: OpcUaSource | TcpLineSource, show: Callable[[str], None] = lambda _: None) -> str:

@@ -8,17 +8,20 @@ from comity._api.bridge.drivers import barrier
 
 
 async def open_barrier(write_status="", readings=(True,), rise_timeout_s=0):
-    """Each of the limit switch's `readings` is a value, or the name of a status."""
+    """Each of the limit switch's `readings` is a value, or the name of a status that comes with True."""
     from asyncua import ua  # slow to import
 
     def answer(value):
         return ua.UaStatusCodeError(getattr(ua.StatusCodes, value)) if isinstance(value, str) else value
 
-    node = SimpleNamespace(
-        write_value=mock.AsyncMock(side_effect=[answer(write_status or None)]),
-        read_value=mock.AsyncMock(side_effect=map(answer, readings)),
+    def data_values(reading):
+        status = ua.StatusCode(getattr(ua.StatusCodes, reading if isinstance(reading, str) else "Good"))
+        return [ua.DataValue(ua.Variant(bool(reading)), status)]
+
+    node = SimpleNamespace(write_value=mock.AsyncMock(side_effect=[answer(write_status or None)]))
+    client = SimpleNamespace(
+        get_node=lambda _: node, read_attributes=mock.AsyncMock(side_effect=map(data_values, readings))
     )
-    client = SimpleNamespace(get_node=lambda _: node)
     with mock.patch.multiple(
         barrier, session=lambda *_: nullcontext(client), _RISE_TIMEOUT_S=rise_timeout_s, _RISE_POLL_S=0
     ):

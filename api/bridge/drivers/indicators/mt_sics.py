@@ -26,17 +26,16 @@ class MtSicsDriver(Driver):
 
     def parse(self, found: re.Match[bytes]) -> Weighing | None:
         command, status, mass = (part.decode() if part else "" for part in found.groups())
+        net, self._net = self._net, None  # a mass waits only for the very next answer
         if command == "TA" and status == "A":
-            return self._with_tare(parse_mass_g(mass))
+            return self._with_tare(net, parse_mass_g(mass))
         if command != "S":
             return None  # a command was refused
         if status not in ("S", "D"):
-            self._net = None
             return OUT_OF_RANGE
         self._net = Weighing(status == "S", net_g=parse_mass_g(mass))
         return self._net if self._tare_g is None else None
 
-    def _with_tare(self, tare_g: int) -> Weighing | None:
-        net, before_g = self._net, self._tare_g
-        self._net, self._tare_g = None, tare_g
+    def _with_tare(self, net: Weighing | None, tare_g: int) -> Weighing | None:
+        before_g, self._tare_g = self._tare_g, tare_g
         return replace(net, tare_g=tare_g) if net is not None and tare_g == before_g else None

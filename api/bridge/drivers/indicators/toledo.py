@@ -15,6 +15,8 @@ from comity._api.bridge.drivers.indicators.driver import OUT_OF_RANGE, Driver, W
 _NET, _NEGATIVE, _OUT_OF_RANGE, _MOTION, _KILOGRAMS, _NOT_ZEROED = 1, 2, 4, 8, 16, 64
 # The low bits of status byte C select a unit other than the one in B.
 _OTHER_UNIT = 7
+# This bit of status byte C marks a test mode, in which the data is expanded tenfold.
+_EXPANDED = 16
 # The low bits of status byte A place the decimal point: 0 is XXXX00, 2 is XXXXXX and 3 is XXXXX.X.
 _POINT = 7
 _WHOLE_UNITS = 2
@@ -32,6 +34,8 @@ class ToledoDriver(Driver):
             return OUT_OF_RANGE
         if not b & _KILOGRAMS or c & _OTHER_UNIT:
             raise ValueError("expected kilograms")
+        if c & _EXPANDED:
+            raise ValueError("expected the normal resolution")
         # With XXXX00 and XXXXX0 the digits already include the fixed zeros.
         divisor = 10 ** max(0, (a & _POINT) - _WHOLE_UNITS)
         mass_g = int(mass) * 1000 // divisor * (-1 if b & _NEGATIVE else 1)

@@ -34,6 +34,10 @@ FRAMES = [
     ("cas", b"ST,GS,1\xe4,   33400 kg\r\n", Weighing(True, gross_g=33_400_000)),
     ("cas", b"US,NT,\r\xa2,  18.400  t\r\n", Weighing(False, net_g=18_400_000)),
     ("cas", b"ST,GS,\x02\xe4,-     20\nkg\r\n", Weighing(True, gross_g=-20_000)),
+    ("cas", b"ST,GS,1\xf4,   33400 kg\r\n", Weighing(False, gross_g=33_400_000)),  # held
+    ("cas", b"ST,GS,1\xbb,   33400 kg\r\n", Weighing(True, gross_g=33_400_000)),  # a lit lamp is 0
+    ("cas", b"ST,GS,1\xab,   33400 kg\r\n", Weighing(False, gross_g=33_400_000)),  # the same, and held
+    ("cas", b"ST,GS,1\x00,   33400 kg\r\n", Weighing(True, gross_g=33_400_000)),  # it has no lamps
     ("a&d", b"ST,GS,+0033400kg\r\n", Weighing(True, gross_g=33_400_000)),
     ("a&d", b"OL,GS,+       kg\r\n", OUT_OF_RANGE),
     ("mt-sics", b"S D      18400 kg\r\n", Weighing(False, net_g=18_400_000)),
@@ -71,6 +75,15 @@ def test_a_flipped_bit_never_gives_another_mass(frame: bytes) -> None:
 
 def test_pounds_are_not_taken_for_kilograms() -> None:
     assert {type(each) for each in FrameReader().feed(toledo(b"*  ", b"073600000000") * 3)} == {bytes}
+
+
+def test_a_mass_that_is_expanded_tenfold_is_refused() -> None:
+    assert {type(each) for each in FrameReader().feed(toledo(b"*00", b"334000000000") * 3)} == {bytes}
+
+
+def test_an_earlier_net_mass_is_not_given_out_after_the_indicator_has_reported_an_error() -> None:
+    answers = b"TA A 0 kg\r\nS S 33400 kg\r\nTA I\r\nS S Error 10b\r\nTA A 0 kg\r\n"
+    assert list(FrameReader("mt-sics").feed(answers)) == [b"S S Error 10b"]
 
 
 def test_a_net_mass_is_not_added_to_a_tare_that_changed_meanwhile() -> None:

@@ -160,6 +160,7 @@ def test_a_wrong_setting_is_named(folder: Path, old: str, new: str, message: str
         ({"write_status": "BadCommunicationError"}, AnswerLost),
         ({"readings": ["UncertainLastUsableValue"]}, AnswerLost),
         ({"readings": ["BadNodeIdUnknown"]}, AnswerLost),
+        ({"readings": ["GoodLocalOverride"]}, AnswerLost),
         ({"write_status": "BadNotWritable"}, BarrierFailed),
         ({"readings": [False]}, BarrierFailed),
     ],

@@ -24,8 +24,6 @@ from tests.support.lanes.fleets import held_port
 from tests.support.ports import free_port
 from tests.support.waiting import PATIENCE_S, until
 
-KILOGRAM = int.from_bytes(b"KGM", "big")
-
 
 class Scale:
     """A server with a variable CurrentWeight and the properties of WeightItemType (OPC 40200, table 143)."""
@@ -43,10 +41,10 @@ class Scale:
         weight = await self.server.nodes.objects.add_variable(index, "CurrentWeight", 0.0)
         self.node = weight.nodeid.to_string()
         values = {"Gross": 0.0, "Net": 0.0, "WeightStable": False, "Overload": False, "Underload": False}
-        for name, value in values.items():
+        for name, value in (values | {"Invalid": False}).items():
             self.parts[name] = await weight.add_property(index, name, value)
-        unit = ua.EUInformation(UnitId=KILOGRAM, DisplayName=ua.LocalizedText("kg"))
-        await weight.add_property(0, "EngineeringUnits", unit)
+        self.parts["CurrentWeight"] = weight
+        self.parts["EngineeringUnits"] = await weight.add_property(0, "EngineeringUnits", unit_of(b"KGM"))
         barrier = await self.server.nodes.objects.add_variable(index, "Open", False)
         await barrier.set_writable()
         self.barrier = barrier.nodeid.to_string()
@@ -55,6 +53,14 @@ class Scale:
     async def show(self, gross_kg: float, *, stable: bool = True) -> None:
         await self.parts["Gross"].write_value(float(gross_kg))
         await self.parts["WeightStable"].write_value(stable)
+
+    async def set(self, name: str, value: object, status: int = ua.StatusCodes.Good) -> None:
+        data = ua.DataValue(ua.Variant(value), ua.StatusCode(status))
+        await self.server.write_attribute_value(self.parts[name].nodeid, data)
+
+
+def unit_of(code: bytes) -> ua.EUInformation:
+    return ua.EUInformation(UnitId=int.from_bytes(code, "big"))
 
 
 @asynccontextmanager
@@ -121,8 +127,48 @@ async def test_a_mass_read_while_unstable_is_ignored(
             return ua.DataValue(ua.Variant(value))
 
     parts = {name: name for name in ("Gross", "WeightStable", "Overload")}
-    weighing = await weighbridge._read_weighing(Answers(), None, parts, "Gross", "kg")
+    weighing = await weighbridge._read_weighing(Answers(), None, parts, "Gross")
     assert (weighing.gross_g if weighing.stable else None) == mass_g
+
+
+async def test_a_mass_counts_only_with_the_status_and_the_unit_that_it_came_with() -> None:
+    """The cases share one server, which takes seconds to start."""
+    at_upper_limit = 0x0600
+    faults = [
+        ("CurrentWeight", 0.0, ua.StatusCodes.BadSensorFailure, "BadSensorFailure"),
+        ("CurrentWeight", 0.0, ua.StatusCodes.UncertainLastUsableValue, "UncertainLastUsableValue"),
+        ("CurrentWeight", 0.0, at_upper_limit, "BadOutOfRange"),
+        ("WeightStable", True, ua.StatusCodes.GoodLocalOverride, "GoodLocalOverride"),
+        ("Gross", 32_000.0, ua.StatusCodes.GoodLocalOverride, "GoodLocalOverride"),
+        ("Invalid", True, ua.StatusCodes.Good, "reports that its mass is invalid"),
+        ("EngineeringUnits", unit_of(b"LBR"), ua.StatusCodes.Good, "set the scale to g, kg or t"),
+    ]
+    masses: list[int] = []
+    health = DeviceHealth()
+    async with scale() as server:
+        await server.show(0)
+        bridge = Weighbridge(OpcUaSource(server.url, server.node), masses.append, lambda _: None, health=health)
+        reading = asyncio.create_task(bridge.run())
+        for name, value, status, complaint in faults:
+            await until(lambda: bridge.understood and not health.is_faulty("weighbridge"))
+            sound = await server.parts[name].read_value()
+
+            await server.set(name, value, status)
+            if name != "Gross":
+                await server.set("Gross", 32_000.0)
+            await until(lambda: health.is_faulty("weighbridge") or any(masses))
+
+            assert not any(masses), name
+            assert complaint in bridge.complaint
+            await server.set("Gross", 0.0)
+            await server.set(name, sound)
+
+        await until(lambda: not health.is_faulty("weighbridge"))
+        await server.set("EngineeringUnits", unit_of(b"TNE"))
+        await server.show(32)
+        await until(lambda: any(masses))
+        reading.cancel()
+    assert masses[-1] == 32_000_000
 
 
 async def test_a_barrier_that_does_not_answer_is_not_open() -> None:
