@@ -27,6 +27,9 @@ If mosquitto crashes, it loses the messages that it has queued since it last sav
 EMQX keeps only 1,000 messages, and keeps a 3.1.1 session for two hours. Raise `mqtt.max_mqueue_len` and
 `mqtt.session_expiry_interval`, and leave `mqtt.mqueue_store_qos0` on.
 
+A position without a time is lost if it has waited in the session, because nobody knows when the truck was there. With
+MQTT 3.1.1, the bridge can tell that only of the first `max_inflight_messages`. So use MQTT 5, or send a time.
+
 To divide a large fleet among several bridges, a topic or an `interface` may be a shared subscription, such as
 `$share/bridges/uagv`. Have the broker send all messages of one truck to the same bridge.
 
@@ -43,13 +46,14 @@ import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import closing, suppress
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from paho.mqtt.client import Client, MQTTMessage
 
 from comity._api.bridge.drivers.mqtt_connection import (
     CONNECT_TIMEOUT_S,
     KEEPALIVE_S,
+    MQTT_5,
     Broker,
     BrokerConnection,
     BrokerRefused,
@@ -95,6 +99,13 @@ class Message(NamedTuple):
     # The packet identifier (0 with QoS 0) and the DUP flag. A redelivery has the flag, and keeps its identifier.
     packet_id: int | None = None
     redelivered: bool = False
+    # Published while the bridge was not connected, and kept in its session.
+    queued: bool = False
+
+    @property
+    def is_live(self) -> bool:
+        """Whether it was published just before it came."""
+        return not (self.retained or self.redelivered or self.queued)
 
 
 class _QueuedMessage(NamedTuple):
@@ -171,7 +182,12 @@ class MqttListener:
         backoff = Backoff(RETRY_DELAY_S, RECONNECT_MAX_S)
         while not self._stopping.is_set():
             try:
-                connection = connect(self._broker, keep_session=self._keep_session, on_message=self._on_message)
+                connection = connect(
+                    self._broker,
+                    keep_session=self._keep_session,
+                    on_message=self._on_message,
+                    has_spoken_5=self.version == MQTT_5,
+                )
             except BrokerRefused as error:
                 self._report_fault(str(error))
                 self._stopping.wait(backoff.next_s())
@@ -235,9 +251,11 @@ class MqttListener:
 
     # ---- in the network thread
 
-    def _on_message(self, client: Client, _: Any, message: MQTTMessage) -> None:
+    def _on_message(self, client: Client, message: MQTTMessage, was_queued: bool) -> None:
         come_ms = time.time_ns() // 1_000_000
-        received = Message(message.topic, bytes(message.payload), come_ms, message.retain, message.mid, message.dup)
+        received = Message(
+            message.topic, bytes(message.payload), come_ms, message.retain, message.mid, message.dup, was_queued
+        )
         waiting = _QueuedMessage(received, message.qos, client)
         while not self._stopping.is_set():
             try:
@@ -299,14 +317,7 @@ def try_broker(broker: Broker, topics: Sequence[str], *, timeout_s: float = _SUB
 
     Raises BrokerRefused.
     """
-    answers: queue.Queue[list[str]] = queue.Queue()
     with closing(connect(broker, keep_session=False, timeout_s=timeout_s)) as connection:
         # Joining a shared subscription would take messages away from the running bridge.
-        connection.subscribe([without_share(topic) for topic in topics], answers.put)
-        try:
-            refused = answers.get(timeout=timeout_s)
-        except queue.Empty:
-            raise BrokerRefused("does not answer the subscription") from None
-    if refused:
-        raise BrokerRefused(f"refused the subscription to {', '.join(refused)}")
+        connection.subscribe_and_wait([without_share(topic) for topic in topics], timeout_s)
     return connection.version

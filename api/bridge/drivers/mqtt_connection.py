@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import queue
+import random
 import ssl
 import threading
 from collections.abc import Callable, Sequence
@@ -12,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final
 
-from paho.mqtt.client import CallbackOnMessage, Client, ConnectFlags
+from paho.mqtt.client import Client, ConnectFlags, MQTTMessage
 from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode, MQTTProtocolVersion
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties, VariableByteIntegers
@@ -24,8 +25,15 @@ MQTT_5, MQTT_3 = "5", "3.1.1"
 # MQTT 5.0, 3.1.2.11.2: with this interval the session does not expire.
 _SESSION_NEVER_EXPIRES: Final = 0xFFFFFFFF
 _QOS_BITS: Final = 0b110
+# MQTT 5.0, 3.3.2.3: the properties of a PUBLISH packet. The others are one text or binary value, or a pair of texts.
+_PROPERTY_BYTES: Final = {0x01: 1, 0x02: 4, 0x23: 2}
+_SUBSCRIPTION_ID, _USER_PROPERTY = 0x0B, 0x26
+_MAX_SUBSCRIPTION_ID: Final = 268_435_455
 # Reason codes of MQTT 5.0, table 2-6.
 _NO_SUBSCRIBERS, _UNSUPPORTED_VERSION, _BAD_PASSWORD, _NOT_AUTHORISED, _TAKEN_OVER = 0x10, 0x84, 0x86, 0x87, 0x8E
+
+# Gets the client that must acknowledge a message, the message, and whether it has waited in the broker's session.
+MessageCallback = Callable[[Client, MQTTMessage, bool], None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,8 +66,8 @@ class Unacknowledged(BrokerRefused):
     """A message was sent, and may have been delivered."""
 
 
-class _ClientWithoutProperties(Client):
-    """Drops the MQTT 5 properties of received messages, which no bridge uses.
+class _TolerantClient(Client):
+    """Drops the MQTT 5 properties of received messages, except the subscription identifiers.
 
     paho disconnects over some legal ones, such as a text with U+FEFF. The broker would then deliver that message again
     at every connection, and nothing behind it would ever arrive.
@@ -70,12 +78,40 @@ class _ClientWithoutProperties(Client):
             packet, has_packet_id = self._in_packet["packet"], self._in_packet["command"] & _QOS_BITS
             start = 2 + int.from_bytes(packet[:2]) + (2 if has_packet_id else 0)
             length, width = VariableByteIntegers.decode(packet[start : start + 4])  # type: ignore[no-untyped-call]
-            self._in_packet["packet"] = packet[:start] + b"\0" + packet[start + width + length :]
+            end = start + width + length
+            kept = _subscription_ids(packet[start + width : end])
+            kept_length = VariableByteIntegers.encode(len(kept))  # type: ignore[no-untyped-call]
+            self._in_packet["packet"] = packet[:start] + kept_length + kept + packet[end:]
         return super()._handle_publish()
 
 
+def _subscription_ids(properties: bytearray) -> bytes:
+    """Return those of a PUBLISH packet's encoded properties that are subscription identifiers."""
+    kept, at = b"", 0
+    while at < len(properties):
+        kind, end = properties[at], at + 1
+        if kind == _SUBSCRIPTION_ID:
+            end += VariableByteIntegers.decode(properties[end : end + 4])[1]  # type: ignore[no-untyped-call]
+            kept += properties[at:end]
+        elif kind in _PROPERTY_BYTES:
+            end += _PROPERTY_BYTES[kind]
+        else:
+            for _ in range(2 if kind == _USER_PROPERTY else 1):
+                end += 2 + int.from_bytes(properties[end : end + 2])
+        at = end
+    return kept
+
+
 class _VersionRefused(BrokerRefused):
-    """The broker does not speak this version of MQTT, or hung up as some of those do."""
+    """The broker has answered that it does not speak this version of MQTT."""
+
+
+class _LoginRefused(BrokerRefused):
+    """The broker has answered, and does not accept this client."""
+
+
+class _HungUp(BrokerRefused):
+    """The connection was closed without an answer. Some brokers refuse a version so, but it may also be an outage."""
 
 
 def client_for(broker: Broker, *, keep_session: bool, manual_ack: bool = False) -> Client:
@@ -106,23 +142,45 @@ def connect(
     broker: Broker,
     *,
     keep_session: bool,
-    on_message: CallbackOnMessage | None = None,
+    on_message: MessageCallback | None = None,
     timeout_s: float = CONNECT_TIMEOUT_S,
+    has_spoken_5: bool = False,
 ) -> BrokerConnection:
-    """Connect with the configured version, or else the newest that the broker speaks. Raises BrokerRefused."""
+    """Connect with the configured version, or else the newest that the broker speaks. Raises BrokerRefused.
+
+    A hang-up counts as a refusal of MQTT 5 only if the broker has never spoken it, and repeats it while it is up.
+    """
+
+    def connect_with(version: str) -> BrokerConnection:
+        return BrokerConnection(replace(broker, version=version), keep_session, on_message, timeout_s)
+
     if broker.version:
-        return BrokerConnection(broker, keep_session, on_message, timeout_s)
+        return connect_with(broker.version)
     try:
-        return BrokerConnection(replace(broker, version=MQTT_5), keep_session, on_message, timeout_s)
+        return connect_with(MQTT_5)
     except _VersionRefused:
-        return BrokerConnection(replace(broker, version=MQTT_3), keep_session, on_message, timeout_s)
+        return connect_with(MQTT_3)
+    except _HungUp:
+        if has_spoken_5:
+            raise
+    _require_answer(broker, timeout_s)
+    for _ in range(2):  # a balancer may alternate between a dead server and a live one
+        with suppress(_VersionRefused, _HungUp):
+            return connect_with(MQTT_5)
+    return connect_with(MQTT_3)
+
+
+def _require_answer(broker: Broker, timeout_s: float) -> None:
+    """Raise BrokerRefused unless the broker answers MQTT 3.1.1. The session is clean, so that no message is taken."""
+    with suppress(_LoginRefused):  # its access list may allow only the bridge's own client id
+        BrokerConnection(replace(broker, version=MQTT_3), False, None, timeout_s).close()
 
 
 class BrokerConnection:
     """A connection that the broker has accepted. `ended` is set once it is lost. The caller acknowledges messages."""
 
     def __init__(
-        self, broker: Broker, keep_session: bool, on_message: CallbackOnMessage | None, timeout_s: float
+        self, broker: Broker, keep_session: bool, on_message: MessageCallback | None, timeout_s: float
     ) -> None:
         self.version = broker.version
         self.session_present = False
@@ -132,9 +190,15 @@ class BrokerConnection:
         self.ended = threading.Event()
         self._broker = broker
         self._command_topic = ""
+        self._take_message = on_message
+        # It marks this connection's subscriptions, and is 0 unless a stored session may have earlier ones.
+        self._subscription_id = 0
+        self._has_subscribed = False
+        self._subscribing = threading.Lock()
+        self._on_subacks: dict[int | None, Callable[[list[ReasonCode]], None]] = {}
         self._connack: queue.Queue[ReasonCode | None] = queue.Queue()
         self._pubacks: queue.Queue[tuple[int, ReasonCode]] = queue.Queue()
-        self._client = _ClientWithoutProperties(
+        self._client = _TolerantClient(
             CallbackAPIVersion.VERSION2,
             client_id=broker.client_id if keep_session else broker.clean_client_id,
             clean_session=None if self.version == MQTT_5 else not keep_session,
@@ -145,7 +209,8 @@ class BrokerConnection:
         self._client.on_connect = self._on_connect
         self._client.on_disconnect = self._on_disconnect
         self._client.on_publish = self._on_publish
-        self._client.on_message = on_message
+        self._client.on_subscribe = self._on_subscribe
+        self._client.on_message = self._on_message
         try:
             self._open(keep_session, timeout_s)
         except BrokerRefused:
@@ -169,13 +234,13 @@ class BrokerConnection:
         except queue.Empty:
             raise BrokerRefused(f"does not answer as an MQTT broker{self._tls_hint()}") from None
         if reason is None:
-            raise _VersionRefused(f"closes the connection without answering{self._tls_hint()}")
+            raise _HungUp(f"closes the connection without answering{self._tls_hint()}")
         if reason.value == _UNSUPPORTED_VERSION:
             raise _VersionRefused(f"does not speak MQTT {self.version}: remove `version`")
         if reason.is_failure:
             is_denied = reason.value in (_BAD_PASSWORD, _NOT_AUTHORISED)
             hint = ": check `username`, `password_file` and `client_id`" if is_denied else ""
-            raise BrokerRefused(f"refused the connection: {reason}{hint}")
+            raise _LoginRefused(f"refused the connection: {reason}{hint}")
 
     def _explain(self, error: Exception) -> str:
         if isinstance(error, ssl.SSLCertVerificationError):
@@ -192,9 +257,32 @@ class BrokerConnection:
             return ": if it requires a client certificate, set `certificate`; if it has no TLS, remove `ca_certificate`"
         return f": it may not trust {self._broker.certificate}, or have no TLS on this port"
 
-    def _on_connect(self, _: Client, __: Any, flags: ConnectFlags, reason: ReasonCode, ___: Any) -> None:
+    def _on_connect(self, _: Client, __: Any, flags: ConnectFlags, reason: ReasonCode, offers: Any) -> None:
         self.session_present = flags.session_present
+        if self.session_present and self.version == MQTT_5 and getattr(offers, "SubscriptionIdentifierAvailable", 1):
+            self._subscription_id = random.randint(1, _MAX_SUBSCRIPTION_ID)
         self._connack.put(reason)
+
+    def _on_subscribe(self, _: Client, __: Any, packet_id: int, reasons: list[ReasonCode], ___: Any) -> None:
+        self._has_subscribed = True
+        with self._subscribing:
+            on_suback = self._on_subacks.pop(packet_id, None)
+        if on_suback is not None:
+            on_suback(reasons)
+
+    def _on_message(self, client: Client, _: Any, message: MQTTMessage) -> None:
+        if self._take_message is not None:
+            self._take_message(client, message, self._was_queued(message))
+
+    def _was_queued(self, message: MQTTMessage) -> bool:
+        """Return whether the broker has kept a message from before this connection.
+
+        A message has the identifier of the subscription that was in force when the broker received it (MQTT 5.0,
+        3.3.4). Without identifiers, only those are recognised that the broker sends ahead of its SUBACK.
+        """
+        if self._subscription_id:
+            return self._subscription_id not in getattr(message.properties, "SubscriptionIdentifier", ())
+        return self.session_present and not self._has_subscribed
 
     def _on_publish(self, _: Client, __: Any, packet_id: int, reason: ReasonCode, ___: Any) -> None:
         # Set in the network thread, so that it is known before `ended` is set.
@@ -209,14 +297,30 @@ class BrokerConnection:
     def subscribe(self, topics: Sequence[str], on_answer: Callable[[list[str]], None]) -> None:
         """Subscribe with QoS 1. `on_answer` gets the refused topics, usually in the network thread."""
 
-        def on_subscribe(_: Client, __: Any, ___: int, reasons: list[ReasonCode], ____: Any) -> None:
+        def on_suback(reasons: list[ReasonCode]) -> None:
             on_answer([topic for topic, reason in zip(topics, reasons, strict=False) if reason.is_failure])
 
         if not topics:
             on_answer([])
             return
-        self._client.on_subscribe = on_subscribe
-        self._client.subscribe([(topic, 1) for topic in topics])
+        properties = None
+        if self._subscription_id:
+            properties = Properties(PacketTypes.SUBSCRIBE)  # type: ignore[no-untyped-call]
+            properties.SubscriptionIdentifier = self._subscription_id
+        with self._subscribing:
+            _, packet_id = self._client.subscribe([(topic, 1) for topic in topics], properties=properties)
+            self._on_subacks[packet_id] = on_suback
+
+    def subscribe_and_wait(self, topics: Sequence[str], timeout_s: float) -> None:
+        """Subscribe, and return when the broker has granted every topic. Raises BrokerRefused."""
+        answers: queue.Queue[list[str]] = queue.Queue()
+        self.subscribe(topics, answers.put)
+        try:
+            refused = answers.get(timeout=timeout_s)
+        except queue.Empty:
+            raise BrokerRefused("does not answer the subscription") from None
+        if refused:
+            raise BrokerRefused(f"refused the subscription to {', '.join(refused)}")
 
     def publish(self, topic: str, payload: bytes, timeout_s: float) -> None:
         """Publish a command, and wait for the broker's verdict. Not for concurrent use. Raises BrokerRefused."""
@@ -244,3 +348,4 @@ class BrokerConnection:
             self._client.loop_stop()
         # The callbacks refer to this object. Without them, the client's sockets close when it is dropped.
         self._client.on_connect = self._client.on_disconnect = self._client.on_publish = None
+        self._client.on_subscribe = self._client.on_message = None

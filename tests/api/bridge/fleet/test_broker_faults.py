@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import datetime
+import itertools
 import queue
 import socket
 import threading
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Container, Iterator
+from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -119,7 +120,7 @@ def test_a_redelivery_has_the_flag_and_its_first_packet_id(tmp_path: Path) -> No
     deliveries: queue.Queue[Any] = queue.Queue()
     with mosquitto(tmp_path) as server:
         with closing(
-            connect(server.broker, keep_session=True, on_message=lambda *each: deliveries.put(each[2]))
+            connect(server.broker, keep_session=True, on_message=lambda *each: deliveries.put(each[1]))
         ) as one:
             one.subscribe(["trucks/#"], deliveries.put)
             assert deliveries.get(timeout=PATIENCE_S) == []
@@ -148,6 +149,86 @@ def test_a_broker_without_version_5_gets_3() -> None:
         threading.Thread(target=answer, args=(server,), daemon=True).start()
         assert try_broker(Broker("127.0.0.1", server.getsockname()[1], "x"), (), timeout_s=PATIENCE_S) == "3.1.1"
     assert versions == [5, 4]
+
+
+class Balancer:
+    """Relays to a broker, but hangs up on the connections whose number, from 1, is in `dead`."""
+
+    def __init__(self, broker: Broker, dead: Container[int]) -> None:
+        self.dead = dead
+        self.sockets = [socket.create_server(("127.0.0.1", 0))]
+        self.broker = replace(broker, port=self.sockets[0].getsockname()[1])
+        threading.Thread(target=self._accept, args=(broker.port,), daemon=True).start()
+
+    def _accept(self, port: int) -> None:
+        with suppress(OSError):
+            for number in itertools.count(1):
+                client = self.sockets[0].accept()[0]
+                if number in self.dead:
+                    client.recv(200)
+                    client.close()
+                    continue
+                server = socket.create_connection(("127.0.0.1", port))
+                self.sockets += client, server
+                for ends in ((client, server), (server, client)):
+                    threading.Thread(target=self._relay, args=ends, daemon=True).start()
+
+    def _relay(self, source: socket.socket, target: socket.socket) -> None:
+        with suppress(OSError):
+            while data := source.recv(4096):
+                target.sendall(data)
+            target.shutdown(socket.SHUT_RDWR)
+
+    def close(self) -> None:
+        for each in self.sockets:
+            with each, suppress(OSError):
+                each.shutdown(socket.SHUT_RDWR)
+
+
+@pytest.mark.parametrize(("dead", "version"), [({1}, "5"), (range(1, 99, 2), "5"), ({1, 3, 4}, "3.1.1")], ids=str)
+def test_only_a_broker_that_keeps_hanging_up_on_version_5_gets_3(
+    tmp_path: Path, dead: Container[int], version: str
+) -> None:
+    with mosquitto(tmp_path) as server, closing(Balancer(server.broker, dead)) as balancer:
+        assert try_broker(balancer.broker, (), timeout_s=PATIENCE_S) == version
+
+
+def test_a_broker_that_has_spoken_version_5_is_not_given_3_for_hanging_up(tmp_path: Path) -> None:
+    with (
+        mosquitto(tmp_path) as server,
+        closing(Balancer(server.broker, {2, 4, 5})) as balancer,
+        listening(balancer.broker, keep_session=False) as lane,
+    ):
+        lane.says(": connected")
+        balancer.sockets[1].shutdown(socket.SHUT_RDWR)
+        lane.says(": connected")
+        assert lane.listener.version == "5"
+
+
+@pytest.mark.parametrize(
+    ("version", "topic", "settings"),
+    [
+        ("5", "trucks/#", "max_inflight_messages 2\n"),
+        ("5", "$share/bridges/trucks/#", "max_inflight_messages 2\n"),
+        ("3.1.1", "trucks/#", ""),
+    ],
+)
+def test_messages_that_have_waited_in_the_session_are_not_live(
+    tmp_path: Path, version: str, topic: str, settings: str
+) -> None:
+    with mosquitto(tmp_path, settings) as server:
+        broker = replace(server.broker, version=version)
+        for _ in range(2):  # the second connection finds a subscription that has an identifier
+            with listening(broker, topic) as before:
+                before.says("connected")
+        publish(server, [("trucks/1", b"meanwhile")] * 20)
+        with listening(broker, topic) as bridge:
+            bridge.says("session resumed")
+            publish(server, [("trucks/1", b"now")])
+            messages: list[Message] = []
+            while len(messages) < 21:
+                messages += bridge.heard.get(timeout=PATIENCE_S)
+    assert [each.payload for each in messages if each.is_live] == [b"now"]
 
 
 @pytest.fixture
@@ -203,6 +284,8 @@ def test_a_wrong_file_is_named_with_status_2(
 def test_an_odd_property_silences_nobody(tmp_path):
     properties = Properties(PacketTypes.PUBLISH)
     properties.UserProperty = ("source", "\ufeff" + "unit" * 50)
+    properties.ContentType, properties.CorrelationData = "text/plain", b"\x0b\xff"
+    properties.PayloadFormatIndicator, properties.MessageExpiryInterval = 1, 0x0B0B0B
     with mosquitto(tmp_path) as server, listening(server.broker) as bridge:
         bridge.says("connected")
         with closing(connect(server.broker, keep_session=False)) as truck:
