@@ -81,6 +81,10 @@ class Report:
     # The sequence number of a border node that is still ahead in its order, or 0.
     border_ahead: int = 0
     unknown_alarms: tuple[str, ...] = ()
+    # True if it may have come from a buffer, so that its arrival does not date its place.
+    may_be_stored: bool = False
+    # True if the broker has retained it, so that it may be from before the truck's last order.
+    is_retained: bool = False
 
     def encode(self) -> str:
         """Encode the report as JSON, for storage until its movement is known."""

@@ -78,7 +78,7 @@ def _buffered_reports(device: str, locations: Any, datum: str) -> tuple[Report, 
     reports = [_report(device, each, datum) for each in locations if isinstance(each, dict)]
     # The arrival time says nothing about where the truck was hours ago, or that an alarm has ended.
     return tuple(
-        replace(each, place=None, speed_mm_s=None, lasting=each.lasting or None) if each.at_ms == UNDATED else each
+        replace(each, may_be_stored=True, lasting=(each.lasting or None) if each.at_ms == UNDATED else each.lasting)
         for each in reports
     )
 

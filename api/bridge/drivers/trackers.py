@@ -21,9 +21,10 @@ other protocols. Set its `forward.type` and `event.forward.type` to `mqtt`, thei
 to those in `traccar.topics`. In the fleet's file, give a tracker's unique id from Traccar as its truck's `traccar`, and
 list a lock's id in `seals`.
 
-A position that Traccar calls invalid is left out, but its alarm is not. Traccar does not report the border, so the exit
-lane first waits `reread_s` for that report. Traccar also drops the door alarm of JT/T 808, so connect such terminals
-through the fleet's own `jt808`.
+A position that Traccar calls invalid, outdated or approximate is left out, but its alarm is not. The same goes for one
+without a usable `fixTime`, since Traccar forwards buffered and repeated fixes like new ones. Traccar does not report
+the border, so the exit lane first waits `reread_s` for that report. Traccar also drops the door alarm of JT/T 808, so
+connect such terminals through the fleet's own `jt808`.
 
 An electronic lock that is listed in a truck's `seals` can raise two more alarms. `rope_cut` comes from Traccar's
 `powerCut`. `unlocked` means that Traccar's `blocked` has turned false, as with a Jointech JT701. Both are signed as
@@ -170,10 +171,12 @@ def read_traccar(_: str, payload: bytes, alarms: AlarmCodes) -> tuple[Report, ..
     if not position and not event:
         raise Unreadable("expected a position or an event")
     reports = []
-    if position.get("valid") is True and not event:
+    # Traccar copies the last fix, with its `valid`, into each heartbeat. An approximate place is a mobile cell's.
+    is_measured = not (position.get("outdated") or _object(position, "attributes").get("approximate"))
+    if position.get("valid") is True and is_measured and not event:
         fixed_ms = parts.read(parse_time_ms, position.get("fixTime")) or UNDATED
         place, speed = parts.read(_place, position), parts.read(_speed, position, "speed", _KNOT_M_S)
-        reports.append(Report(device, fixed_ms, place, speed, remark=parts.remark))
+        reports.append(Report(device, fixed_ms, place, speed, remark=parts.remark, may_be_stored=True))
     texts = (_object(each, "attributes").get("alarm") for each in (position, event))
     words = [word for text in texts if text is not None for word in str(text).split(",")]
     if not words and event.get("type") == "alarm":

@@ -19,6 +19,7 @@ from paho.mqtt.client import topic_matches_sub
 
 from comity._api.bridge.counters import BridgeCounters
 from comity._api.bridge.drivers.mqtt import Message, without_share
+from comity._api.bridge.fleet import dating
 from comity._api.bridge.fleet.inbox import (
     TRACK,
     Inbox,
@@ -38,7 +39,7 @@ from comity._api.bridge.fleet.truck import (
     process_report,
     waits_for_gateway,
 )
-from comity._api.bridge.report import UNDATED, Report, Unreadable
+from comity._api.bridge.report import Report, Unreadable
 from comity._api.client.onboard import OnboardDevice
 from comity._api.client.sender.queue import INCIDENT
 from comity._contracts.escort.telemetry import batch_payload, encode_telemetry
@@ -52,8 +53,6 @@ HELD_MAX: Final = 100_000
 HELD_BATCH_SIZE: Final = 2_000
 # How often to ask the gateway whether an ended journey has resumed, since its truck may be sent back.
 ENDED_RECHECK_MS: Final = 300_000
-# No truck buffers reports this long, so an older timestamp means that its clock was never set.
-UNSET_CLOCK_LAG_MS: Final = 30 * 86_400_000
 # An identical event without a time counts as a repetition for this long, unless the device sent something else since.
 EVENT_REPEAT_MS: Final = 600_000
 # The counter for reports that wait for the gateway.
@@ -63,7 +62,6 @@ SEALS: Final = "navigation seal"
 # These two carry the messages of trackers and of electronic seals.
 MESSAGES, TRACCAR = "fleet message", "Traccar"
 _CACHED_TOPICS: Final = 32_768
-_LONGEST_BATCH_MS: Final = 86_400_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -254,19 +252,40 @@ class Fleet:
             return taken
         who = truck.participant
         state = changed.get(who) or self._states.get(who) or TruckState()
-        self.heard_ms[who] = message.come_ms
         for alarm in (f"{word!r} of {each.device}" for each in reports for word in each.unknown_alarms):
             self._on_unknown_alarm(who, alarm)
             unusable.append(("unknown alarms", f"{who}: unknown alarm {alarm}: give it a code under `alarms`"))
+        if not message.retained:
+            self.heard_ms[who] = message.come_ms
+        elif not (reports := self._dated_retained(who, reports, message, unusable)):
+            return taken
+        reports = tuple(dating.without_stale_place(each, message) for each in reports)
         if state.events or len(taken) > 1:
             state, is_repetition = _track_event(state, f"{source.name} {reports[0].device}", digest, reports, message)
             if is_repetition:
                 unusable.append(("repeated", ""))
                 return taken
-            changed[who], reports = _date_by_arrival(state, reports, message)
+            # Each gets a time of its own, because incidents are told apart by it and a broker delivers in bursts.
+            now_ms = max(message.come_ms, state.dated_ms + 1)
+            changed[who], reports = replace(state, dated_ms=now_ms), dating.date_by_arrival(reports, message, now_ms)
         return taken + [
             self._process_report(digest, truck, each, message.come_ms, changed, unusable) for each in reports
         ]
+
+    def _dated_retained(
+        self, truck: str, reports: tuple[Report, ...], message: Message, unusable: list[tuple[str, str]]
+    ) -> tuple[Report, ...]:
+        """Return the reports of a retained message that have their own time, and show the others' alarms."""
+        dated = []
+        for report in reports:
+            if not dating.lacks_own_time(report, message):
+                # A retained will is the present state of the connection, however old its timestamp.
+                dated.append(replace(report, is_retained=not report.by_broker))
+                continue
+            unusable.append(("retained", f"{truck}: a retained message is not signed: it has no usable time"))
+            for incident in (*report.incidents, *(report.lasting or ())):
+                self._on_unknown_alarm(truck, f"{incident.code} of {report.device}, retained without a usable time")
+        return tuple(dated)
 
     def _sender(
         self, source: MessageSource, topic: str, reports: tuple[Report, ...]
@@ -339,18 +358,13 @@ def _parse(source: MessageSource | None, message: Message, unusable: list[tuple[
     except Exception as error:  # a parser bug must not affect other messages or end the thread
         unusable.append(("faults", f"{where}: {type(error).__name__}: {error}"))
         return ()
-    return found if isinstance(found, tuple) else (found,)
-
-
-def _has_unusable_time(report: Report, message: Message) -> bool:
-    # A retained message may really be old.
-    is_too_old = not message.retained and message.come_ms - report.at_ms >= UNSET_CLOCK_LAG_MS
-    return report.at_ms == UNDATED or is_too_old
+    reports = found if isinstance(found, tuple) else (found,)
+    return tuple(dating.without_rollover(each, message.come_ms) for each in reports)
 
 
 def _is_timeless(report: Report, message: Message) -> bool:
     """Return whether the same bytes can come again for a new event: a will, an `ONLINE`, or an undated report."""
-    return report.by_broker or _has_unusable_time(report, message) or message.topic.endswith("/connection")
+    return report.by_broker or dating.has_unusable_time(report, message) or message.topic.endswith("/connection")
 
 
 def _delivery_of(message: Message) -> tuple[bytes, bool]:
@@ -372,30 +386,6 @@ def _track_event(
     if any(report.incidents and _is_timeless(report, message) for report in reports):
         events += ((device, digest.hex(), message.come_ms),)
     return replace(state, events=events), False
-
-
-def _date_by_arrival(
-    state: TruckState, reports: tuple[Report, ...], message: Message
-) -> tuple[TruckState, tuple[Report, ...]]:
-    """Date wills and reports with an unusable time by the message's arrival.
-
-    Each gets a time of its own, because incidents are told apart by their time and a broker delivers in bursts.
-    """
-    now_ms = max(message.come_ms, state.dated_ms + 1)
-    newest_ms = max(report.at_ms for report in reports)
-    dated = []
-    for report in reports:
-        if not _has_unusable_time(report, message):
-            is_fresh_will = report.by_broker and not message.retained
-            dated.append(replace(report, at_ms=now_ms) if is_fresh_will else report)
-        elif report.at_ms != UNDATED and message.come_ms - newest_ms >= UNSET_CLOCK_LAG_MS:
-            # A clock that was never set still gives the intervals between buffered reports.
-            behind_ms = min(newest_ms - report.at_ms, _LONGEST_BATCH_MS)
-            dated.append(replace(report, at_ms=now_ms - behind_ms, by_arrival=True))
-        else:
-            place = report.place if len(reports) == 1 else None
-            dated.append(replace(report, at_ms=now_ms, place=place, by_arrival=True))
-    return replace(state, dated_ms=now_ms), tuple(dated)
 
 
 class InboxSigner:

@@ -26,8 +26,13 @@ seconds, and one report that the truck has reached the border.
 - An unusable field is logged, and the rest of its message is used. `null` counts as absent.
 - A time without a zone is in UTC. For JT/T 808 it is in GMT+8, and for customs seals in `seals.zone`. Unix times work
   too.
+- A date that is 1,024 weeks behind, as after the GPS rollover, is corrected.
 - If a device reports a time that is unreadable, in the future or over 30 days old, the bridge uses the time at which
   the message reached it. For an incident, it mentions that in the `note`, unless the time was in the future.
+- **Only a live position is dated in that way.** One that was buffered by the device, queued by the broker or delivered
+  again is left out, but its alarm is signed.
+- **A retained message without a usable time signs nothing**, because it may be from an earlier trip. Its alarm stays in
+  the officers' queue for a day.
 - The bridge prints each rejection. It stops signing when a journey ends, and resumes within minutes if the truck is
   sent back.
 """
@@ -164,7 +169,7 @@ def named_by_truck(before: TruckState, report: Report) -> str:
     """Return the movement that the truck names in this report or in its last order, or ""."""
     if report.order:
         return movement_in(report.order)
-    return "" if before.movement == before.over else before.movement
+    return "" if report.is_retained or before.movement == before.over else before.movement
 
 
 def named_by_gateway(before: TruckState, seen_ms: int) -> str:

@@ -1,4 +1,4 @@
-"""Keeps the alarms that have no incident code before the officers for a day."""
+"""Shows the officers for a day those alarms that cannot be signed, because their meaning or their time is unknown."""
 
 from __future__ import annotations
 
@@ -45,5 +45,5 @@ class UnknownAlarms:
     def _publish(self, truck: str) -> None:
         left_s = {alarm: at_s + _SHOWN_S - self._clock_s() for alarm, at_s in self._heard_s[truck].items()}
         if current := [alarm for alarm, seconds in left_s.items() if seconds > 0]:
-            detail = f"unknown alarm {', '.join(current)}"
+            detail = f"unsigned alarm {', '.join(current)}"
             self._health.fault(ALERT_PREFIX + truck, DEVICE_FAULT, detail, lasts_s=max(left_s.values()))

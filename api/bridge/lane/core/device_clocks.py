@@ -3,8 +3,8 @@
 ### Stored events
 
 A camera that reconnects may send events about trucks that have long gone. So a message opens nothing if it is marked
-`stored`, comes over 15 seconds late, or is about a vehicle that drives away. The lane keeps only its broken seals, its
-alarm, or its `no` with a plate.
+`stored`, comes over 15 seconds late, is delivered again by the broker, or is about a vehicle that drives away. The lane
+keeps only its broken seals, its alarm, or its `no` with a plate.
 
 A device's clock may be wrong by any amount. The lane learns the difference from its messages and heartbeats, and
 remembers it across restarts. It must therefore take the very first message of a new device as current. If a clock is
@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-_LATE_MS: Final = 15_000
+LATE_MS: Final = 15_000
 _JITTER_MS: Final = 2_000
 _CONFIRMED_AFTER_MS: Final = 5_000
 # A clock may lose one millisecond in this many, which is 17 seconds a day.
@@ -40,7 +40,7 @@ class DeviceClocks:
         new = ClockOffset(now_ms - time_ms, now_ms)
         known = self._known.get(device, new)
         expected_ms = known.behind_ms + max(0, now_ms - known.measured_ms) // _DRIFT_RATIO
-        if new.behind_ms > expected_ms + _LATE_MS:
+        if new.behind_ms > expected_ms + LATE_MS:
             # A device empties its memory faster than it filled it, so stored events differ in their lateness.
             first = self._suspected.get(device)
             if first is None or abs(first.behind_ms - new.behind_ms) > _JITTER_MS:

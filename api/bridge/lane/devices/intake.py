@@ -9,6 +9,8 @@ import asyncio
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
+from functools import partial
 
 import uvicorn
 from starlette.applications import Starlette
@@ -22,6 +24,7 @@ from comity._api.bridge.drivers.cameras import CAMERAS, dahua
 from comity._api.bridge.drivers.cameras.capture import MAX_POST_BYTES
 from comity._api.bridge.drivers.mqtt import Message, without_share
 from comity._api.bridge.health import DEVICE_FAULT, DEVICE_SILENT, DeviceHealth
+from comity._api.bridge.lane.core.device_clocks import LATE_MS
 from comity._api.bridge.lane.core.readings import DeviceReading
 from comity._api.bridge.lane.devices.listeners import MAX_CONNECTIONS, BodyReader, LaneConnection
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
@@ -136,7 +139,10 @@ class ReadingReceiver:
         """Return the message callback for an MQTT listener. `topics` maps each topic to a device name."""
         devices = {without_share(topic): self._by_name[name] for topic, name in topics.items()}
 
-        def hand_over(found: DeviceReading) -> None:
+        def hand_over(message: Message, found: DeviceReading) -> None:
+            # It may have waited here for the disk, or be the broker's second attempt.
+            if not message.is_live or time.time_ns() // 1_000_000 - message.come_ms > LATE_MS:
+                found = replace(found, is_stored=True)
             asyncio.run_coroutine_threadsafe(self._take_in_loop(found), loop).result()
 
         def take(messages: list[Message]) -> None:
@@ -144,7 +150,7 @@ class ReadingReceiver:
                 if message.retained or message.topic not in devices:
                     continue  # a retained message may be about a vehicle that left long ago
                 with suppress(Unreadable):  # it is counted
-                    self._receive(devices[message.topic], message.payload, hand_over)
+                    self._receive(devices[message.topic], message.payload, partial(hand_over, message))
 
         return take
 

@@ -17,7 +17,7 @@ from comity._api.bridge.drivers.mqtt import Message
 from comity._api.bridge.fleet.fleet import SEALS, Fleet, InboxSigner, MessageSource, TruckConfig
 from comity._api.bridge.fleet.inbox import Inbox
 from comity._api.bridge.fleet.truck import FleetRules
-from comity._api.bridge.report import Incident, Place, Report, Unreadable
+from comity._api.bridge.report import UNDATED, Incident, Place, Report, Unreadable
 from comity._api.client.onboard import OnboardDevice
 from comity._nodes.config import ConfigError
 from comity._nodes.config.bridge import load_fleet_config
@@ -68,7 +68,8 @@ def test_one_invalid_position_does_not_discard_the_rest_of_a_batch() -> None:
     """A terminal that has just been switched on knows neither its place nor the time."""
     kept = [located(0), {**located(1), "time": "000000000000"}, {**located(2), "latitude": 1e12}, located(3)]
     reports = jt808.read(TOPIC, message(0x0704, {"type": 1, "length": 4, "location": kept}))
-    assert [report.at_ms for report in reports if report.place] == [AT_MS, AT_MS + 3000]
+    assert [report.at_ms for report in reports if report.place] == [AT_MS, UNDATED, AT_MS + 3000]
+    assert all(report.may_be_stored for report in reports)
     assert [report.remark.split(":")[0][:16] for report in reports] == ["", "timestamp", "expected a valid", ""]
 
 
@@ -141,8 +142,8 @@ def test_the_json_of_the_emqx_gateway_is_parsed() -> None:
     later = {**driving, "latitude": 20_017_738, "longitude": 110_220_290, "speed": 222, "time": "170831104938"}
     kept = {"type": 1, "length": 2, "location": [{**driving, "time": "170831104933"}, later]}
     assert jt808.read("", published(kept, 0x0704, "018876638972")) == (
-        Report("18876638972", 1_504_147_773_000, Place(20_017_963, 110_220_113), 4_611, lasting=()),
-        Report("18876638972", 1_504_147_778_000, Place(20_017_738, 110_220_290), 6_167, lasting=()),
+        Report("18876638972", 1_504_147_773_000, Place(20_017_963, 110_220_113), 4_611, lasting=(), may_be_stored=True),
+        Report("18876638972", 1_504_147_778_000, Place(20_017_738, 110_220_290), 6_167, lasting=(), may_be_stored=True),
     )
 
 

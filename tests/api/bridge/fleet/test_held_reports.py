@@ -207,10 +207,10 @@ async def test_an_unfinished_journey_takes_no_reports_from_the_next_one(tmp_path
 
 
 def test_reports_from_an_unset_clock_are_dated_by_arrival_time(tmp_path: Path) -> None:
-    """Receivers begin in 1980 after a flat battery, and old ones are 1024 weeks behind."""
+    """Receivers begin at a fixed date after a flat battery."""
     bridged = Bridged(tmp_path, jt808="1")
     bridged.fleet.assign(TRUCK, A, NOW_MS - DAY_MS, asked_ms=NOW_MS)
-    weeks_ms = 1024 * 7 * DAY_MS
+    weeks_ms = 1000 * 7 * DAY_MS
     bridged.fleet.take([position(NOW_MS + second * 1000 - weeks_ms, NOW_MS + second * 1000) for second in range(3)])
     assert bridged.track() == [(A, 0), (A, 1000), (A, 2000)]
     old = position(NOW_MS + 5000 - weeks_ms, NOW_MS + 5000)._replace(retained=True)

@@ -3,12 +3,13 @@
 import asyncio
 import base64
 import json
-from types import SimpleNamespace
+import time
 
 import jsonschema
 import pytest
 
 from comity._api.bridge.counters import BridgeCounters
+from comity._api.bridge.drivers.mqtt import Message
 from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, Visit
 from comity._api.bridge.lane.devices import message
 from comity._api.bridge.lane.devices.intake import ReadingReceiver
@@ -57,9 +58,20 @@ async def test_over_mqtt_a_bad_plate_hides_no_broken_seal():
         WHOLE | {"plate": "?", "seals": [{"id": "HS1", "state": "broken"}, {"id": "hs1", "state": "intact"}]},
     )
     receiver = ReadingReceiver([GANTRY], taken.append, BridgeCounters(lambda _: None))
-    published = SimpleNamespace(topic="lane/1", payload=json.dumps(document).encode(), retained=False)
+    published = Message("lane/1", json.dumps(document).encode(), time.time_ns() // 1_000_000)
     await asyncio.to_thread(receiver.listener({"lane/1": "gantry"}, asyncio.get_running_loop()), [published])
     assert [each.seen.seals for each in taken] == [{"HS1": "broken"}]
+
+
+@pytest.mark.parametrize(
+    ("waited_ms", "redelivered", "is_stored"), [(0, False, False), (0, True, True), (60_000, False, True)]
+)
+async def test_over_mqtt_only_a_live_message_is_about_the_truck_in_the_lane(waited_ms, redelivered, is_stored):
+    taken, payload = [], b'{"device": "gantry", "plate": "KZ/778ABC18"}'
+    receiver = ReadingReceiver([GANTRY], taken.append, BridgeCounters(lambda _: None))
+    published = Message("lane/1", payload, time.time_ns() // 1_000_000 - waited_ms, redelivered=redelivered)
+    await asyncio.to_thread(receiver.listener({"lane/1": "gantry"}, asyncio.get_running_loop()), [published])
+    assert [each.is_stored for each in taken] == [is_stored]
 
 
 def test_a_yes_with_an_unreadable_plate_is_for_nobody():
