@@ -44,6 +44,7 @@ the terminal's private key.
 | `barrier.url`, `sign.url` | [a barrier or a sign over HTTP](#a-barrier-or-a-sign-over-http) |
 | `barrier.opcua`, `node`, `opened_node` | or a variable to set to true, and optionally one that must then be true |
 | `barrier.topic` | or an MQTT topic that gets `open` |
+| `barrier.opened_topic`, `opened_payload` | where the barrier confirms each opening, and with which text (`opened`) |
 | `side_exit` | the output of the side exit, with the keys of a `barrier` |
 | `side_exit.place`, `after_s`, `capacity` | where stopped trucks go, when (30), how many fit (10) |
 | `return_s` | after how long a truck that [stands aside](docs/reference/lanes.md) reaches the queue (900) |
@@ -59,8 +60,11 @@ the terminal's private key.
 - Over MQTT, a lane ignores retained messages, which may concern an earlier vehicle. It also misses what was sent while
   it was disconnected, and devices should repeat their readings for as long as the truck stands there. The barrier
   should subscribe with a clean session, so that it gets no stored command.
-- **Use MQTT 5 for a barrier.** A command that is denied, or has no subscriber, then counts as a failure. With 3.1.1 the
-  broker acknowledges both, and the lane believes that the barrier has opened.
+- **Give an MQTT barrier an `opened_topic`.** If its confirmation does not come within 15 seconds, the lane calls the
+  officers and does not repeat the command. Without that topic, the log and the lanes' screen show each opening as
+  unconfirmed: the broker acknowledges a command for any subscriber, and with MQTT 3.1.1 even one that it denies.
+- A stalled link can deliver a command when the next truck stands there. With MQTT 5, the barrier can discard it: its
+  user property `expires_ms` has the Unix time after which it is void.
 """
 
 from __future__ import annotations
@@ -71,6 +75,7 @@ from pathlib import Path
 from typing import Any
 
 from comity._api.bridge.config import FleetConfig, LaneConfig, LaneDevices
+from comity._api.bridge.drivers.barrier import is_unconfirmed
 from comity._api.bridge.drivers.mqtt import Broker
 from comity._api.bridge.drivers.weighbridge import OpcUaSource, TcpLineSource
 from comity._api.bridge.lane.core.rules import LaneRules, SideExit
@@ -169,6 +174,7 @@ def _devices(table: ConfigTable, *, is_complete: bool) -> LaneDevices:
     scale = None if weighbridge is None else read_weighbridge(weighbridge)
     signs = table.texts("signs") if is_complete or "signs" in table else ("arrive",)  # a step that needs no device
     rules = replace(_rules(table, scale, readings, signs), weighed_until_open=until_open, side_exit=side_exit)
+    rules = replace(rules, unconfirmed_barrier=is_unconfirmed(barrier))
     address = None if listen is None else (listen.host, listen.port)
     return LaneDevices(
         rules, readings, address, broker, topics, scale, barrier, sign, side_barrier, trigger, dispatch_topic
@@ -210,7 +216,7 @@ def _rules(
         LaneRules,
         table,
         {"not_weighed": lambda *_: _not_weighed(table, devices)},
-        without=("weighed_until_open", "side_exit"),
+        without=("weighed_until_open", "side_exit", "unconfirmed_barrier"),
         devices=devices,
         signs=signs,
         required=required,

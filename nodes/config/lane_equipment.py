@@ -7,7 +7,7 @@ from dataclasses import asdict, replace
 from typing import Any
 from urllib.parse import quote, urlsplit
 
-from comity._api.bridge.drivers.barrier import Barrier, HttpBarrier, MqttBarrier, OpcUaBarrier
+from comity._api.bridge.drivers.barrier import OPENED, Barrier, HttpBarrier, MqttBarrier, OpcUaBarrier
 from comity._api.bridge.drivers.http_device import RELAY_PRESETS, HttpCommand, Sign
 from comity._api.bridge.drivers.indicators.described import FrameFormat
 from comity._api.bridge.drivers.indicators.driver import GRAMS
@@ -32,13 +32,25 @@ def read_barrier(table: ConfigTable, broker: Broker | None) -> Barrier:
         opened_node = read_node_id(table, "opened_node") if "opened_node" in table else ""
         barrier = OpcUaBarrier(url, node, read_opcua_access(table), opened_node)
     elif broker is not None:
-        barrier = MqttBarrier(broker, table.text("topic"))
-        if set("+#") & set(barrier.topic):
-            raise table.fault("topic", f"expected a topic without + and #, got {barrier.topic!r}")
+        barrier = _mqtt_barrier(table, broker)
     else:
         raise table.fault("url", "is missing: expected url, or opcua and node, or topic with an [mqtt] table")
     table.end()
     return barrier
+
+
+def _mqtt_barrier(table: ConfigTable, broker: Broker) -> MqttBarrier:
+    topics = {key: table.text(key) for key in ("topic", "opened_topic") if key == "topic" or key in table}
+    for key, topic in topics.items():
+        if set("+#") & set(topic):
+            raise table.fault(key, f"expected a topic without + and #, got {topic!r}")
+    topic, opened_topic = topics["topic"], topics.get("opened_topic", "")
+    if opened_topic == topic:
+        raise table.fault("opened_topic", "expected another topic than the command's, which would confirm itself")
+    if "opened_payload" in table and not opened_topic:
+        raise table.fault("opened_payload", "requires opened_topic")
+    opened_payload = table.text("opened_payload", OPENED).strip()
+    return MqttBarrier(broker, topic, opened_topic=opened_topic, opened_payload=opened_payload)
 
 
 def read_other_output(table: ConfigTable, broker: Broker | None, taken: Iterable[Barrier | None]) -> Barrier:

@@ -107,6 +107,18 @@ def test_a_hold_from_the_trucks_page_binds_this_side_until_it_is_lifted(corridor
         assert corridor.record(trip)["state"] == state
 
 
+def test_an_opening_that_the_barrier_cannot_confirm_is_shown_as_unconfirmed(corridor, computers):
+    page = computers.enter(corridor)
+    truck = {"visit": 1, "in_lane": True, "action": "go", "why": "", "waited_ms": 0, "vehicle": "KZ/778ABC18"}
+    lane = {"terminal": "kz/bakhty/exit", "silent": False, "devices": [], "trucks": [truck | {"read": {}}]}
+    lanes = [lane | {"lane": f"Exit {number}", "unconfirmed_barrier": number == 2} for number in (1, 2)]
+    page.route("**/v1/lanes/status*", lambda route: route.fulfill(json={"lanes": lanes}))
+
+    go(page, "#/lanes")
+
+    expect(page.locator(".lane-barrier")).to_have_text(["Open", "Opening unconfirmed"])
+
+
 def test_only_the_wrong_characters_are_marked(call):
     pairs = [("778ABC", "778ABC"), ("78ABC", "718ABC"), ("7718ABO", "718ABC")]
     found = call([["en", "screens/movement/characters", "aligned", *each] for each in pairs])

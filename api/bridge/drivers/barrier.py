@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Final, Protocol
 
 from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.drivers.http_device import RESPONSE_TIMEOUT_S, HttpCommand
 from comity._api.bridge.drivers.mqtt import Broker, BrokerRefused, MqttListener, publish_once
-from comity._api.bridge.drivers.mqtt_connection import Unacknowledged
+from comity._api.bridge.drivers.mqtt_connection import Confirmation, Unacknowledged
 from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, is_refusal, read_measured, session
 from comity._api.runtime.redaction import redact
 
 OPEN: Final = b"open"
+OPENED: Final = "opened"
 # How long the arm may take to rise, and how often its position is read meanwhile.
 _RISE_TIMEOUT_S: Final = 15.0
 _RISE_POLL_S: Final = 0.2
@@ -36,13 +38,15 @@ class HttpBarrier(HttpCommand):
 class MqttBarrier:
     """A barrier opened by publishing "open" on an MQTT topic.
 
-    It counts as confirmed once the broker has accepted the message for a subscriber. With a `listener`, the command
-    goes over that connection, because a client id can be connected only once.
+    With `opened_topic`, the barrier counts as open only once it has published `opened_payload` there. With a
+    `listener`, the command goes over that connection, because a client id can be connected only once.
     """
 
     broker: Broker
     topic: str
     listener: MqttListener | None = None
+    opened_topic: str = ""
+    opened_payload: str = OPENED
 
     async def open(self) -> None:
         try:
@@ -52,10 +56,11 @@ class MqttBarrier:
             raise failure(f"broker {self.broker.host}:{self.broker.port} {error}") from error
 
     def _publish(self) -> None:
-        if self.listener is None:
-            publish_once(self.broker, self.topic, OPEN, timeout_s=RESPONSE_TIMEOUT_S)
-        else:
-            self.listener.publish(self.topic, OPEN, timeout_s=RESPONSE_TIMEOUT_S)
+        confirmation = None
+        if self.opened_topic:
+            confirmation = Confirmation(self.opened_topic, self.opened_payload.encode(), _RISE_TIMEOUT_S)
+        publish = partial(publish_once, self.broker) if self.listener is None else self.listener.publish
+        publish(self.topic, OPEN, timeout_s=RESPONSE_TIMEOUT_S, confirmation=confirmation)
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,3 +134,10 @@ class OpcUaBarrier:
                     raise ValueError(f"{self.node} is not writable for this user")
         except Exception as error:
             raise BarrierFailed(f"{redact(self.url)}: {explain(error)}") from error
+
+
+def is_unconfirmed(barrier: Barrier | None) -> bool:
+    """Return whether the device itself never answers a command. A broker's acknowledgement counts any subscriber."""
+    if isinstance(barrier, MqttBarrier):
+        return not barrier.opened_topic
+    return isinstance(barrier, HttpBarrier) and not barrier.answers

@@ -57,6 +57,7 @@ from comity._api.bridge.drivers.mqtt_connection import (
     Broker,
     BrokerConnection,
     BrokerRefused,
+    Confirmation,
     client_for,
     connect,
 )
@@ -169,12 +170,14 @@ class MqttListener:
             self._waiting.put_nowait(None)
         self._worker.join()
 
-    def publish(self, topic: str, payload: bytes, *, timeout_s: float) -> None:
+    def publish(
+        self, topic: str, payload: bytes, *, timeout_s: float, confirmation: Confirmation | None = None
+    ) -> None:
         """Publish as `publish_once` does, but on the listener's connection. Raises BrokerRefused."""
         connection = self._connection
         if connection is None:
             raise BrokerRefused(self._last_fault or "is not connected")
-        connection.publish(topic, payload, timeout_s)
+        connection.publish(topic, payload, timeout_s, confirmation)
 
     # ---- in the connecting thread
 
@@ -303,13 +306,15 @@ def without_share(topic_filter: str) -> str:
     return topic_filter.removeprefix("$queue/")
 
 
-def publish_once(broker: Broker, topic: str, payload: bytes, *, timeout_s: float) -> None:
-    """Publish one message, and wait until the broker has accepted it. Raises BrokerRefused.
+def publish_once(
+    broker: Broker, topic: str, payload: bytes, *, timeout_s: float, confirmation: Confirmation | None = None
+) -> None:
+    """Publish one message, and wait until the broker has accepted it and any `confirmation` has come.
 
-    With MQTT 5, a message that the broker denies or that nobody subscribes to counts as refused.
+    With MQTT 5, a message that the broker denies or that nobody subscribes to counts as refused. Raises BrokerRefused.
     """
     with closing(connect(broker, keep_session=False, timeout_s=timeout_s)) as connection:
-        connection.publish(topic, payload, timeout_s)
+        connection.publish(topic, payload, timeout_s, confirmation)
 
 
 def try_broker(broker: Broker, topics: Sequence[str], *, timeout_s: float = _SUBSCRIBE_TIMEOUT_S) -> str:

@@ -7,11 +7,12 @@ import queue
 import random
 import ssl
 import threading
+import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from paho.mqtt.client import Client, ConnectFlags, MQTTMessage
 from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode, MQTTProtocolVersion
@@ -52,6 +53,14 @@ class Broker:
     version: str = ""
     # The id for a connection without a stored session; "" lets the broker choose one.
     clean_client_id: str = ""
+
+
+class Confirmation(NamedTuple):
+    """The message with which a device says that it has carried out a command, and how long that may take."""
+
+    topic: str
+    payload: bytes
+    timeout_s: float
 
 
 class BrokerRefused(Exception):
@@ -190,6 +199,7 @@ class BrokerConnection:
         self.ended = threading.Event()
         self._broker = broker
         self._command_topic = ""
+        self._awaited: tuple[Confirmation, threading.Event] | None = None
         self._take_message = on_message
         # It marks this connection's subscriptions, and is 0 unless a stored session may have earlier ones.
         self._subscription_id = 0
@@ -271,6 +281,10 @@ class BrokerConnection:
             on_suback(reasons)
 
     def _on_message(self, client: Client, _: Any, message: MQTTMessage) -> None:
+        if (awaited := self._awaited) is not None and not (message.retain or message.dup):
+            confirmation, confirmed = awaited
+            if (message.topic, message.payload.strip()) == (confirmation.topic, confirmation.payload):
+                confirmed.set()
         if self._take_message is not None:
             self._take_message(client, message, self._was_queued(message))
 
@@ -322,13 +336,33 @@ class BrokerConnection:
         if refused:
             raise BrokerRefused(f"refused the subscription to {', '.join(refused)}")
 
-    def publish(self, topic: str, payload: bytes, timeout_s: float) -> None:
-        """Publish a command, and wait for the broker's verdict. Not for concurrent use. Raises BrokerRefused."""
+    def publish(self, topic: str, payload: bytes, timeout_s: float, confirmation: Confirmation | None = None) -> None:
+        """Publish a command, and wait for the broker's verdict and then for the device's `confirmation`, if any.
+
+        Not for concurrent use. Raises BrokerRefused.
+        """
+        if confirmation is None:
+            self._publish(topic, payload, timeout_s)
+            return
+        self.subscribe_and_wait([confirmation.topic], timeout_s)
+        confirmed = threading.Event()
+        self._awaited = confirmation, confirmed
+        try:
+            self._publish(topic, payload, timeout_s)
+            if not confirmed.wait(confirmation.timeout_s):
+                expected = f"{confirmation.payload.decode()!r} on {confirmation.topic}"
+                raise Unacknowledged(f"took the command, but sent no {expected} within {confirmation.timeout_s:g} s")
+        finally:
+            self._awaited = None
+
+    def _publish(self, topic: str, payload: bytes, timeout_s: float) -> None:
         properties = None
         if self.version == MQTT_5:
             # A command that waits for an offline subscriber must not take effect later.
             properties = Properties(PacketTypes.PUBLISH)  # type: ignore[no-untyped-call]
             properties.MessageExpiryInterval = math.ceil(timeout_s)
+            # The broker cannot take back what is stuck on a stalled link. Only the device can discard that.
+            properties.UserProperty = ("expires_ms", str(round((time.time() + timeout_s) * 1000)))
         self._command_topic = topic
         sent = self._client.publish(topic, payload, qos=1, properties=properties)
         try:

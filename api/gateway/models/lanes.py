@@ -90,6 +90,7 @@ class _LaneState(BaseModel):
     lane: Name
     step: Text
     side_exit: Text = Field(description="The place to which it sends trucks; empty if it has no side exit.")
+    unconfirmed_barrier: bool = Field(False, description="Whether its barrier cannot confirm that it has opened.")
     devices: Annotated[list[LaneDevice], Field(max_length=100)]
     results: Annotated[dict[Text, OrderResult], Field(max_length=MAX_ORDERS_PER_LANE, description="By order.")]
 

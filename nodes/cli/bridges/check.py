@@ -34,9 +34,9 @@ if TYPE_CHECKING:
 LISTED_NAMES = 5
 LEARN_LEDGER_TIMEOUT_S = 3.0
 LANE_LOCK = "lane.lock"
-UNCONFIRMED_BARRIER = (
+_UNCONFIRMED_BARRIER = (
     "with MQTT 3.1.1 a broker acknowledges even a message that it denies, so the lane cannot know whether the barrier "
-    "got its command: use a broker with MQTT 5"
+    "got its command: set `opened_topic`, or use a broker with MQTT 5"
 )
 
 
@@ -197,9 +197,10 @@ def _check_output(name: str, device: object, is_in_use: bool) -> BridgeCheckResu
                 return BridgeCheckResult(what, reached=False, heard="takes connections, but no login was tried")
             return BridgeCheckResult(what, heard="accepts the login")
         if isinstance(device, MqttBarrier):
-            version = try_broker(_trial_broker(device.broker, "check", is_in_use), ())
+            topics = [device.opened_topic] if device.opened_topic else []
+            version = try_broker(_trial_broker(device.broker, "check", is_in_use), topics)
             # Whoever sets `version` has accepted this.
-            trouble = "" if version == MQTT_5 or device.broker.version else UNCONFIRMED_BARRIER
+            trouble = "" if topics or version == MQTT_5 or device.broker.version else _UNCONFIRMED_BARRIER
             what = f"{name} {device.topic}, over MQTT {version}"
             return BridgeCheckResult(what, trouble, reached=bool(trouble), heard="only its broker was tried")
     except (BarrierFailed, BrokerRefused) as error:

@@ -18,7 +18,6 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from comity._nodes.cli.bridges.check import (
     LANE_LOCK,
-    UNCONFIRMED_BARRIER,
     configured_ledger,
     lane_broker,
     learn_ledger,
@@ -175,7 +174,7 @@ async def _run(
         tasks += serve(config.listen, readings, "readings at {}NAME", stopping, output)
         background = [
             asyncio.create_task(health.run(lambda name, row: alert(f"{config.rules.name}: {name}", row))),
-            asyncio.create_task(_watch_devices(config, intake, listener, output)),
+            asyncio.create_task(_watch_readers(intake)),
         ]
         if config.rules.border_step and config.rules.opens_offline and not is_dry_run:
             tasks += serve(config.offers_listen, offer_app(lane.offline.receive), "offers at {}", stopping, output)
@@ -267,18 +266,10 @@ def serve(
     return [asyncio.create_task(server.run_until(stopping))]
 
 
-async def _watch_devices(
-    config: LaneConfig, intake: ReadingReceiver, listener: MqttListener | None, output: BridgeOutput
-) -> None:
-    """Report silent readers, and warn once if the barrier's commands cannot be confirmed. Runs until cancelled."""
-    from comity._api.bridge.drivers.barrier import MqttBarrier
-    from comity._api.bridge.drivers.mqtt_connection import MQTT_3
+async def _watch_readers(intake: ReadingReceiver) -> None:
+    """Report silent readers. Runs until cancelled."""
     from comity._api.bridge.health import CHECK_INTERVAL_S
 
-    must_warn = isinstance(config.barrier, MqttBarrier)
     while True:
         intake.check_silence()
-        if must_warn and listener is not None and listener.version == MQTT_3:
-            must_warn = False
-            output.trouble(f"warning: {UNCONFIRMED_BARRIER}")
         await asyncio.sleep(CHECK_INTERVAL_S)

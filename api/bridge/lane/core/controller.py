@@ -432,4 +432,5 @@ class LaneCore:
         took_s = (lane.now_ms - visit.began_ms) / 1000
         what = "opened" if answer.outcome == "opened" else "may have opened"
         how = "; offline, on its pass" if lane.is_offline else ""
+        how += "; unconfirmed by the barrier" if lane.rules.unconfirmed_barrier else ""
         lane.log(f"{visit.vehicle}: {what} after {took_s:.1f} s; movement {visit.movement}{how}")

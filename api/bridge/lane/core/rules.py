@@ -63,6 +63,8 @@ class LaneRules:
     yes_needs_plate: tuple[str, ...] = ()
     # The equipment whose absence the operator has accepted.
     runs_without: tuple[str, ...] = ()
+    # Whether the barrier never answers a command, so that nobody knows whether it has opened.
+    unconfirmed_barrier: bool = False
 
     @property
     def sealing_s(self) -> float:

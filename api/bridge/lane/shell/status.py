@@ -220,6 +220,7 @@ class StatusReporter:
             "step": lane.rules.border_step or lane.rules.signs[-1],
             "now_ms": lane.clock_ms(),
             "side_exit": lane.rules.side_exit.place if lane.rules.side_exit else "",
+            "unconfirmed_barrier": lane.rules.unconfirmed_barrier,
             "devices": [{"name": name[:_TEXT_CHARS], "fault": fault} for name, fault in devices.items()],
             "trucks": [_truck_status(lane.core.lane, truck) for truck in lane.director.trucks()],
             "alarms": [_alarm_status(lane.core.lane, alarm) for alarm in alarms.shown(lane.core.lane)],

@@ -22,9 +22,9 @@ const ALARM_POLL_MS = 2_000;
 
 const hasPassed = ({ action }) => action === "go" || action === null;
 
-const Barrier = ({ isOpen }) => html`
+const Barrier = ({ isOpen, isUnconfirmed }) => html`
   <span class="lane-barrier">
-    ${t(isOpen ? "lanes.open" : "lanes.shut")}
+    ${t(!isOpen ? "lanes.shut" : isUnconfirmed ? "lanes.unconfirmed" : "lanes.open")}
     <svg viewBox="0 0 40 24" aria-hidden="true">
       <path d="M5 23V15M1 23h8" /><path class="arm" d=${isOpen ? "M5 15 20 1" : "M5 15h34"} />
     </svg>
@@ -66,7 +66,7 @@ function Tile({ lane, hasAlarm, onOpen }) {
     html`<button key=${truck.visit} type="button" class="plate" disabled=${hasPassed(truck)} onClick=${() => onOpen(truck)}>${plateOf(truck)}</button>`;
   return html`
     <li class=${classes("lane-tile", `tone-${hasAlarm ? "danger" : tone}`, (hasAlarm || truck?.why) && "stopped")} data-lane=${lane.terminal} data-action=${truck?.action}>
-      <div>${name}<${Barrier} isOpen=${truck?.action === "go"} /></div>
+      <div>${name}<${Barrier} isOpen=${truck?.action === "go"} isUnconfirmed=${lane.unconfirmed_barrier} /></div>
       ${plate ?? html`<span class="lane-empty">${t(hasAlarm ? "alarm.name" : "lanes.free")}</span>`}
       <div class="lane-instruction">
         <span>${truck ? instructionText(truck) : "—"}</span>

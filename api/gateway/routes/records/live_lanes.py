@@ -64,6 +64,7 @@ _LANE = {"terminal": "kz/bakhty/exit-1", "lane": "Exit 1"}
 _STATE: dict[str, Any] = {
     "step": "offer",
     "side_exit": "Bay A",
+    "unconfirmed_barrier": False,
     "devices": [{"name": "front", "fault": ""}],
     "trucks": [],
     "results": {},

@@ -10,20 +10,23 @@ import re
 import socket
 import time
 from collections.abc import AsyncIterator, Iterator
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from paho.mqtt.client import Client
-from paho.mqtt.enums import CallbackAPIVersion
+from paho.mqtt.client import Client, MQTTMessage
+from paho.mqtt.enums import CallbackAPIVersion, MQTTProtocolVersion
 
+from comity._api.bridge.drivers import barrier as barriers
 from comity._api.bridge.drivers.barrier import MqttBarrier
-from comity._api.bridge.drivers.command_errors import BarrierFailed
+from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.bridges.lane import run_lane
+from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
@@ -32,13 +35,13 @@ from tests.support.lanes.fleets import Mosquitto, held_port, mosquitto
 from tests.support.proofs.proving import POLICY
 from tests.support.waiting import PATIENCE_S, until, wait_until
 
-BARRIER = "gate/2/barrier"
+BARRIER, OPENED = "gate/2/barrier", "gate/2/arm"
 PLATE = ("gate/2/plate", json.dumps({"plate": VEHICLE}).encode())
 SEALS = ("gate/2/seals", json.dumps({"tags": [c.SEAL, c.ESEAL_ID]}).encode())
 PHOTO = ("gate/2/photo", JPEG)
 
 
-def written(folder: Path, broker: Mosquitto, gateway: str = "http://gateway.invalid") -> Path:
+def written(folder: Path, broker: Mosquitto, gateway: str = "http://gateway.invalid", barrier: str = "") -> Path:
     (folder / "gate.key").write_bytes(PrivateKey.generate().to_pem())
     (folder / "kz.policy").write_bytes(POLICY)
     text = f"""
@@ -56,6 +59,7 @@ broker = "127.0.0.1:{broker.port}"
 client_id = "gate-2"
 [barrier]
 topic = "{BARRIER}"
+{barrier}
 """
     kinds = (("plate", "vehicle", "plate"), ("seals", "seals", "tags"), ("photo", "photo", ""))
     for name, kind, field in kinds:
@@ -129,8 +133,9 @@ async def lane(file: Path, link: ScriptedLink, monkeypatch: pytest.MonkeyPatch) 
         await asyncio.wait_for(running, PATIENCE_S)
 
 
+@pytest.mark.parametrize("confirms", [False, True])
 async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, confirms: bool
 ) -> None:
     async def weigh(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(b"ST,GS,+%07dkg\r\n" % (c.MASS // 1000))
@@ -140,7 +145,7 @@ async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
     port = indicator.sockets[0].getsockname()[1]
     link = ScriptedLink(ledger_at("at_border"))
     with mosquitto(tmp_path) as broker, device(broker) as (client, heard):
-        file = written(tmp_path, broker)
+        file = written(tmp_path, broker, barrier=f'opened_topic = "{OPENED}"' if confirms else "")
         file.write_text(file.read_text() + f'[weighbridge]\nlines = "127.0.0.1:{port}"\n')
         async with lane(file, link, monkeypatch) as said:
             await asyncio.to_thread(publish, client, PLATE, ("gate/2/seals", b"no JSON"), SEALS)
@@ -150,11 +155,68 @@ async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
             assert (link.said, heard.qsize()) == ([], 0)
             await asyncio.to_thread(publish, client, PHOTO)
             assert await asyncio.to_thread(heard.get, timeout=PATIENCE_S) == b"open"
+            await asyncio.to_thread(publish, client, (OPENED, b"opened"))
             await until(lambda: any("opened after" in text for text in said.troubles), lambda: said.troubles)
             assert (link.said, heard.qsize()) == (["offer"], 0)
             await until(lambda: link.photos == [JPEG], lambda: said.troubles)
     indicator.close()
     assert any("not understood" in text or "is not valid JSON" in text for text in said.troubles)
+    assert any("unconfirmed by the barrier" in text for text in said.troubles) != confirms
+    assert not any("may have opened" in text for text in said.troubles)
+
+
+@contextlib.contextmanager
+def controller(broker: Mosquitto, answer: bytes) -> Iterator[queue.Queue[MQTTMessage]]:
+    """A subscriber to the barrier's topic, which answers each command on `OPENED`."""
+    commands: queue.Queue[Any] = queue.Queue()
+    client = Client(CallbackAPIVersion.VERSION2, protocol=MQTTProtocolVersion.MQTTv5)
+    client.on_connect = lambda *_: client.subscribe(BARRIER, 1)
+    client.on_subscribe = lambda *_: commands.put(None)
+    client.on_message = lambda _, __, message: (commands.put(message), client.publish(OPENED, answer, 1))
+    client.connect("127.0.0.1", broker.port)
+    client.loop_start()
+    commands.get(timeout=PATIENCE_S)
+    try:
+        yield commands
+    finally:
+        client.disconnect()
+        client.loop_stop()
+
+
+async def test_a_barrier_confirms_with_its_own_text_and_learns_when_a_command_expires(tmp_path: Path) -> None:
+    with mosquitto(tmp_path) as broker, controller(broker, b"UP\n") as commands:
+        file = written(tmp_path, broker, barrier=f'opened_topic = "{OPENED}"\nopened_payload = "UP"')
+        before_ms = time.time_ns() // 1_000_000
+
+        await load_lane_config(file).barrier.open()
+
+        expires_ms = int(dict(commands.get_nowait().properties.UserProperty)["expires_ms"])
+    assert before_ms + 5000 <= expires_ms <= time.time() * 1000 + 5001
+
+
+@pytest.mark.parametrize("version", ["5", "3.1.1"])
+async def test_neither_a_subscriber_nor_a_retained_state_confirms_an_opening(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, version: str
+) -> None:
+    monkeypatch.setattr(barriers, "_RISE_TIMEOUT_S", 0.2)
+    with mosquitto(tmp_path) as broker, device(broker) as (logger, _), controller(broker, b"closed"):
+        publish(logger, (OPENED, b"opened"), retain=True)
+        barrier = MqttBarrier(replace(broker.broker, version=version), BARRIER, opened_topic=OPENED)
+        with pytest.raises(AnswerLost, match=f"sent no 'opened' on {OPENED}"):
+            await barrier.open()
+
+
+@pytest.mark.parametrize(
+    ("settings", "message"),
+    [
+        (f'opened_topic = "{BARRIER}"', "barrier.opened_topic: expected another topic"),
+        ('opened_topic = "gate/#"', "barrier.opened_topic: expected a topic without"),
+        ('opened_payload = "UP"', "barrier.opened_payload: requires opened_topic"),
+    ],
+)
+def test_a_confirmation_that_cannot_work_is_refused(tmp_path: Path, settings: str, message: str) -> None:
+    with pytest.raises(ConfigError, match=message):
+        load_lane_config(written(tmp_path, SimpleNamespace(port=1883), barrier=settings))
 
 
 async def test_retained_messages_are_ignored(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
