@@ -45,6 +45,9 @@ that listens has its TLS certificate in `certificate` and `certificate_key`. `cr
 queue, as a durable one of the broker's default type. It works for an input too. An input refuses a RabbitMQ stream,
 because it would skip the messages that arrive during a restart.
 
+**A queue must be durable and not auto-delete.** The connector refuses any other, provided that RabbitMQ lets its user
+configure that queue. Otherwise, and for the queues behind an exchange, it cannot tell, so check that yourself.
+
 ### Inputs
 
 ```toml

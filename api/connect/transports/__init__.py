@@ -9,6 +9,6 @@
   with 503 if it cannot be stored. A CloudEvent, structured or binary, has its message in `data` or `data_base64`. A
   batch gets 415.
 - **A queue** is not consumed while the connector cannot write. If the connector fails or is killed, the broker delivers
-  up to 16 unacknowledged messages again. RabbitMQ's quorum queues discard a message after 20 deliveries, so give the
-  queue a dead-letter exchange.
+  one unacknowledged message again. RabbitMQ's quorum queues discard a message after 20 deliveries, so give the queue a
+  dead-letter exchange.
 """

@@ -18,7 +18,13 @@ from comity._api.connect.message import Message
 _TIMEOUT_S = 30.0
 # Pika notices silence after up to twice this time plus ten seconds. A broker may propose minutes, or no heartbeat.
 _HEARTBEAT_S = 30
-_PREFETCH = 16
+# Every close counts against the delivery limit of each message that has been fetched ahead.
+_PREFETCH = 1
+# The properties that RabbitMQ names when a declaration differs, and what such a queue loses.
+_UNSAFE_PROPERTIES = {
+    "durable": "is not durable, so a restart of the broker would lose its messages",
+    "auto_delete": "is auto-delete, so it would lose its messages when its reader disconnects",
+}
 _ACCESS_REFUSED, _NOT_FOUND, _PRECONDITION_FAILED = 403, 404, 406
 
 
@@ -27,7 +33,7 @@ class MissingQueueError(OSError):
 
 
 class UnsuitableQueueError(OSError):
-    """The queue exists, but reading it could lose messages."""
+    """The queue exists, but using it could lose messages."""
 
 
 def _dismiss_refusal(connection: Any) -> None:
@@ -97,6 +103,8 @@ class AmqpSession:
                 raise MissingQueueError(f"the broker has no queue {broker.queue}: {advice}") from error
             channel = self._connection.channel()
             channel.queue_declare(broker.queue, durable=True)
+        else:
+            _check_lasting(self._connection, broker.queue)
         return channel
 
     def keep_alive(self) -> None:
@@ -109,6 +117,27 @@ class AmqpSession:
         if connection is not None:
             with suppress(AMQPError, OSError):
                 connection.close()
+
+
+def _check_lasting(connection: Any, queue: str) -> None:
+    """Raise UnsuitableQueueError if the broker reveals that an existing queue is transient or auto-delete.
+
+    AMQP has no query for that. RabbitMQ refuses a declaration that differs, and compares these two properties before
+    the queue's arguments. It tells only a user who may configure the queue.
+    """
+    channel = connection.channel()
+    try:
+        channel.queue_declare(queue, durable=True, auto_delete=False)
+    except ChannelClosedByBroker as error:
+        if error.reply_code not in (_PRECONDITION_FAILED, _ACCESS_REFUSED):
+            raise
+        _dismiss_refusal(connection)
+        for name, danger in _UNSAFE_PROPERTIES.items():
+            if f"inequivalent arg '{name}'" in error.reply_text:
+                advice = "declare it as durable and not auto-delete"
+                raise UnsuitableQueueError(f"the queue {queue} {danger}: {advice}") from error
+    else:
+        channel.close()
 
 
 def check_readable(connection: Any, queue: str) -> None:

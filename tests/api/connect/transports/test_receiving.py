@@ -143,6 +143,47 @@ def test_the_check_of_another_queue_takes_no_message(rabbitmq, kind):
 
 
 @pytest.mark.processes
+@pytest.mark.parametrize("arguments", [{}, {"x-max-priority": 5}], ids=str)
+@pytest.mark.parametrize(
+    ("properties", "reason"), [({}, "is not durable"), ({"durable": True, "auto_delete": True}, "is auto-delete")]
+)
+def test_a_queue_that_would_lose_its_messages_is_refused(rabbitmq, tmp_path, arguments, properties, reason):
+    broker, channel = rabbitmq
+    settings = Amqp(broker.url, rabbitmq_support.PASSWORD, tmp_path.name)
+    channel.queue_declare(settings.queue, arguments=arguments, **properties)
+    channel.basic_publish("", settings.queue, b"release")
+    reader = AmqpReader("amqp", settings, print, DeadLetters(tmp_path), lambda: None)
+
+    for reads in (True, False):
+        with pytest.raises(OSError, match=reason):
+            probe(settings, reads=reads)
+    with closing(reader), pytest.raises(OSError, match=reason):
+        reader.step()
+    with closing(AmqpSender(settings)) as sender, pytest.raises(OSError, match=reason):
+        sender.send(Message({"id": "1", "type": "comity.declaration.release"}, "1.json", "application/json", b"{}"))
+
+    assert channel.queue_declare(settings.queue, passive=True).method.message_count == 1
+
+
+@pytest.mark.processes
+def test_orderly_restarts_use_up_no_deliveries_of_the_waiting_messages(rabbitmq, tmp_path):
+    queue, names = QuorumQueue(*rabbitmq, "restarted", **{"x-delivery-limit": DELIVERY_LIMIT}), []
+    broker, channel = rabbitmq
+    for number in range(40):
+        queue.publish(b"release", f"m{number:02}", {})
+    settings = Amqp(broker.url, rabbitmq_support.PASSWORD, "restarted")
+
+    for _ in range(3 * DELIVERY_LIMIT):
+        reader = AmqpReader("amqp", settings, lambda name, *_: names.append(name), DeadLetters(tmp_path), lambda: None)
+        with closing(reader):
+            wait_until(reader.step, "a message")
+    while (waiting := channel.basic_get("restarted", auto_ack=True)[1]) is not None:
+        names.append(waiting.message_id)
+
+    assert sorted(names) == [f"m{number:02}" for number in range(40)]
+
+
+@pytest.mark.processes
 def test_an_output_needs_no_right_to_look_at_its_queue(rabbitmq, monkeypatch):
     def refuse(channel, *_, **__):
         channel.basic_get("Z")  # which the broker refuses to this user
