@@ -240,19 +240,19 @@ def _matches_uri(token: pkcs11.Token, uri: TokenUri) -> bool:
 
 def _call(uri: TokenUri, what: Callable[[_Library], T], *, again: bool = True) -> T:
     """Run `what` on the URI's library. With `again`, retry once after reinitialising: the token may have been
-    reinserted.
+    reinserted, or have ended the login, which hides its private keys without an error.
     """
     library = _library(uri.module())
     _pkcs11()  # report a missing package first
 
     def twice() -> T:
-        errors = (_pkcs11().PKCS11Error, KeyUnavailable)
+        errors = (_pkcs11().PKCS11Error, KeyUnavailable, Malformed)
         try:
             return what(library)
         except PinRefused:
             raise
-        except errors:
-            if not again:
+        except errors as error:
+            if not again or (isinstance(error, Malformed) and error.code != "no_such_key"):
                 raise
             library.begin(anew=True)
             return what(library)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import threading
 import time
 from concurrent.futures import Future
@@ -94,6 +95,20 @@ def test_a_key_is_made_by_a_process_that_has_read_another_before(soft_token: Sof
     cosigner = make_token_key(parse_token_uri(soft_token.uri("cosigner")), EDDSA)
     for key in (log, cosigner):
         key.public.verify(b"1", key.sign(b"1"))
+
+
+def end_login() -> None:
+    """Call C_Logout, and leave the session open. python-pkcs11 can only do both together."""
+    (session,) = token._library(str(MODULE))._sessions.values()
+    assert ctypes.CDLL(str(MODULE)).C_Logout(ctypes.c_ulong(session.handle)) == 0
+
+
+def test_a_key_is_loaded_and_signs_after_the_token_has_ended_the_login(soft_token: SoftToken) -> None:
+    made = make_token_key(parse_token_uri(soft_token.uri("log")), EDDSA)
+    end_login()
+    key = private_key(soft_token.uri("log"))
+    end_login()
+    made.public.verify(b"tree", key.sign(b"tree"))
 
 
 def test_an_absent_token_is_reported_and_signs_again_when_it_is_back(soft_token: SoftToken) -> None:
