@@ -379,3 +379,112 @@ tests:
       - expr: count by (corridor) (ALERTS{alertstate="firing", alertname="ComityDatabasesDiffer"})
         eval_time: 5m
         exp_samples: [{labels: '{corridor="copied"}', value: 1}]
+
+  - name: a busy corridor with backups hides nothing of a small one
+    interval: 5m
+    input_series:
+      - series: 'comity_gateway_backup_last_success_seconds{corridor="busy", instance="g", what="archive"}'
+        values: 0+300x48
+      - series: 'comity_gateway_backup_last_success_seconds{corridor="small", instance="h", what="archive"}'
+        values: 0x48
+      - series: 'comity_dwell_seconds_bucket{corridor="busy", instance="v", interval="answer", le="900"}'
+        values: 0+30x48
+      - series: 'comity_dwell_seconds_bucket{corridor="busy", instance="v", interval="answer", le="28800"}'
+        values: 0+30x48
+      - series: 'comity_dwell_seconds_bucket{corridor="busy", instance="v", interval="answer", le="+Inf"}'
+        values: 0+30x48
+      - series: 'comity_dwell_seconds_bucket{corridor="small", instance="w", interval="answer", le="900"}'
+        values: 0x48
+      - series: 'comity_dwell_seconds_bucket{corridor="small", instance="w", interval="answer", le="28800"}'
+        values: 0+1x48
+      - series: 'comity_dwell_seconds_bucket{corridor="small", instance="w", interval="answer", le="+Inf"}'
+        values: 0+1x48
+      - series: 'comity_dwell_seconds_bucket{corridor="busy", instance="v", interval="border", le="900"}'
+        values: 0+30x48
+      - series: 'comity_dwell_seconds_bucket{corridor="busy", instance="v", interval="border", le="28800"}'
+        values: 0+30x48
+      - series: 'comity_dwell_seconds_bucket{corridor="busy", instance="v", interval="border", le="+Inf"}'
+        values: 0+30x48
+      - series: 'comity_dwell_seconds_bucket{corridor="small", instance="w", interval="border", le="900"}'
+        values: 0x48
+      - series: 'comity_dwell_seconds_bucket{corridor="small", instance="w", interval="border", le="28800"}'
+        values: 0+1x48
+      - series: 'comity_dwell_seconds_bucket{corridor="small", instance="w", interval="border", le="+Inf"}'
+        values: 0+1x48
+      - series: 'comity_statements_refused_total{corridor="busy", instance="v", reason="too_large"}'
+        values: 0+5x48
+      - series: 'comity_statements_refused_total{corridor="small", instance="w", reason="too_large"}'
+        values: 0+5x48
+    promql_expr_test:
+      - expr: count by (corridor, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4h
+        exp_samples:
+          - {labels: '{corridor="small", alertname="ComityAnswerSlow"}', value: 1}
+          - {labels: '{corridor="small", alertname="ComityBorderSlow"}', value: 1}
+          - {labels: '{corridor="small", alertname="ComityBackupStale"}', value: 1}
+
+  - name: missed scrapes bring back no old fault
+    interval: 1m
+    input_series:
+      - series: 'up{instance="a"}'
+        values: 1x69 0x19 1x70
+      - series: 'comity_gateway_requests_total{instance="a", operation="addStatement", status="500"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_gateway_requests_total{instance="a", operation="putAttachment", status="507"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_gateway_copy_failures_total{instance="a", reason="no_room"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_statements_refused_total{instance="a", reason="too_large"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_log_lines_dropped{instance="a"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_gateway_log_lines_dropped{instance="a"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_budget_refusals_total{instance="a"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_peer_offences{instance="a"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_snapshots_refused{instance="a"}'
+        values: 25x69 stale _x19 25x70
+      - series: 'comity_malformed_blocks_total{instance="a"}'
+        values: 25x69 stale _x19 25x70
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[95m])
+        eval_time: 160m
+        exp_samples: []
+
+  - name: a fault is new after a restart, and also if it came while no scrape succeeded
+    interval: 1m
+    input_series:
+      - series: 'up{instance="restarted"}'
+        values: 1x69 0 1x100
+      - series: 'comity_peer_offences{instance="restarted"}'
+        values: 1x69 stale _x69 1x30
+      - series: 'up{instance="cut-off"}'
+        values: 1x69 0x69 1x30
+      - series: 'comity_peer_offences{instance="cut-off"}'
+        values: 1x69 stale _x69 2x30
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityPeerOffences"})
+        eval_time: 145m
+        exp_samples: [{labels: '{}', value: 2}]
+
+  - name: a missed scrape does not restart a long wait
+    interval: 1m
+    input_series:
+      - series: 'comity_participants_ending_within_7_days{instance="v"}'
+        values: 1x49 stale 1x20
+      - series: 'comity_participants_ended{instance="v"}'
+        values: 0x49 stale 0x20
+      - series: 'comity_rate_limited_participants{instance="v"}'
+        values: 1x49 stale 1x20
+      - series: 'process_start_time_seconds{job="comity-validator", instance="v"}'
+        values: -700000x49 stale -700000x20
+      - series: 'comity_gateway_attachments_free_bytes{instance="g"}'
+        values: 0x49 stale 0x20
+      - series: 'comity_gateway_backup_last_success_seconds{instance="g", what="archive"}'
+        values: -20000x49 stale -20000x20
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples: [{labels: '{}', value: 5}]

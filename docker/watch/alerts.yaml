@@ -4,7 +4,11 @@
 # comity_condition. The other rules are for what one node cannot see: its own absence, trends, and other nodes.
 #
 # A series with labels appears with its first event, and any counter may rise before the first scrape.
-# `increase` sees neither, so rules that count faults add `or (X > 0 unless X offset WINDOW)`.
+# `increase` sees neither, so rules that count faults add `or (X > 0 unless X offset WINDOW)`. A missed scrape also
+# leaves X absent, so where `up` was not 1, they go by its last known value. Rules that wait long read their gauges
+# with `last_over_time`, because a missed scrape would restart the wait.
+#
+# Aggregate with `without`, never with `by`: a label of your own, such as a corridor's, then keeps its nodes apart.
 groups:
   - name: comity, health
     rules:
@@ -52,7 +56,7 @@ groups:
       - alert: ComityNothingFinal
         expr: |
           delta(comity_gateway_final_size[5m]) == 0
-          and on (job, instance)
+          and ignoring (answer)
           increase(comity_gateway_statements_total{answer="unavailable"}[5m]) > 0
         for: 1m
         labels: {severity: page}
@@ -75,8 +79,8 @@ groups:
           runbook: docs/guides/repair.md#check-and-repair-a-disk
       - alert: ComityScrubLate
         expr: |
-          time() - (comity_scrub_last_pass_seconds > 0 or process_start_time_seconds{job="comity-validator"}) > 7 *
-          86400
+          time() - (last_over_time(comity_scrub_last_pass_seconds[5m]) > 0
+            or last_over_time(process_start_time_seconds{job="comity-validator"}[5m])) > 7 * 86400
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -88,9 +92,15 @@ groups:
       - alert: ComityLogLost
         expr: |
           delta(comity_log_lines_dropped[1h]) > 0
-          or (comity_log_lines_dropped > 0 unless comity_log_lines_dropped offset 1h)
+          or (comity_log_lines_dropped > 0
+            unless comity_log_lines_dropped offset 1h
+            unless (comity_log_lines_dropped == last_over_time(comity_log_lines_dropped[1d] offset 1h)
+              unless on (job, instance) up offset 1h == 1))
           or delta(comity_gateway_log_lines_dropped[1h]) > 0
-          or (comity_gateway_log_lines_dropped > 0 unless comity_gateway_log_lines_dropped offset 1h)
+          or (comity_gateway_log_lines_dropped > 0
+            unless comity_gateway_log_lines_dropped offset 1h
+            unless (comity_gateway_log_lines_dropped == last_over_time(comity_gateway_log_lines_dropped[1d] offset 1h)
+              unless on (job, instance) up offset 1h == 1))
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -102,10 +112,16 @@ groups:
         expr: |
           increase(comity_gateway_requests_total{status="507"}[15m]) > 0
           or (comity_gateway_requests_total{status="507"} > 0
-            unless comity_gateway_requests_total{status="507"} offset 15m)
+            unless comity_gateway_requests_total{status="507"} offset 15m
+            unless (comity_gateway_requests_total{status="507"}
+              == last_over_time(comity_gateway_requests_total{status="507"}[1d] offset 15m)
+              unless on (job, instance) up offset 15m == 1))
           or increase(comity_gateway_copy_failures_total{reason="no_room"}[15m]) > 0
           or (comity_gateway_copy_failures_total{reason="no_room"} > 0
-            unless comity_gateway_copy_failures_total{reason="no_room"} offset 15m)
+            unless comity_gateway_copy_failures_total{reason="no_room"} offset 15m
+            unless (comity_gateway_copy_failures_total{reason="no_room"}
+              == last_over_time(comity_gateway_copy_failures_total{reason="no_room"}[1d] offset 15m)
+              unless on (job, instance) up offset 15m == 1))
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -118,8 +134,8 @@ groups:
         # Without a day of history, the first hours' traffic would be taken for the trend.
         expr: |
           predict_linear(comity_gateway_attachments_free_bytes[3d], 31 * 86400) < 0
-          and comity_gateway_attachments_free_bytes offset 1d
-          or comity_gateway_attachments_free_bytes == 0
+          and last_over_time(comity_gateway_attachments_free_bytes[1h] offset 1d)
+          or last_over_time(comity_gateway_attachments_free_bytes[5m]) == 0
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -168,7 +184,9 @@ groups:
   - name: comity, what ends soon
     rules:
       - alert: ComityDevicesEnd
-        expr: comity_participants_ending_within_7_days - comity_participants_ended > 0
+        expr: |
+          last_over_time(comity_participants_ending_within_7_days[5m])
+          - last_over_time(comity_participants_ended[5m]) > 0
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -192,8 +210,11 @@ groups:
           runbook: docs/reference/nodes.md#when-a-validator-stops-or-halts
       - alert: ComityRefusals
         expr: |
-          sum by (reason) (
-            (comity_statements_refused_total unless comity_statements_refused_total offset 15m)
+          sum without (job, instance) (
+            (comity_statements_refused_total
+              unless comity_statements_refused_total offset 15m
+              unless (last_over_time(comity_statements_refused_total[1d] offset 15m)
+                unless on (job, instance) up offset 15m == 1))
             or increase(comity_statements_refused_total[15m])
           ) > 20
         labels: {severity: ticket}
@@ -206,10 +227,12 @@ groups:
           runbook: docs/reference/outcomes.md#outcomes
       - alert: ComityGatewayFaults
         expr: |
-          sum by (instance, operation) (
-            (comity_gateway_requests_total{status="500"} unless comity_gateway_requests_total offset 15m)
-            or increase(comity_gateway_requests_total{status="500"}[15m])
-          ) > 0
+          increase(comity_gateway_requests_total{status="500"}[15m]) > 0
+          or (comity_gateway_requests_total{status="500"} > 0
+            unless comity_gateway_requests_total{status="500"} offset 15m
+            unless (comity_gateway_requests_total{status="500"}
+              == last_over_time(comity_gateway_requests_total{status="500"}[1d] offset 15m)
+              unless on (job, instance) up offset 15m == 1))
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -218,7 +241,7 @@ groups:
             Its log has the error and the request. Report it to whoever maintains the program.
           runbook: docs/reference/nodes.md#node-logs
       - alert: ComityParticipantLimited
-        expr: comity_rate_limited_participants > 0
+        expr: last_over_time(comity_rate_limited_participants[5m]) > 0
         for: 30m
         labels: {severity: ticket}
         annotations:
@@ -230,7 +253,10 @@ groups:
       - alert: ComityBudgetExceeded
         expr: |
           increase(comity_budget_refusals_total[15m]) > 0
-          or (comity_budget_refusals_total > 0 unless comity_budget_refusals_total offset 15m)
+          or (comity_budget_refusals_total > 0
+            unless comity_budget_refusals_total offset 15m
+            unless (comity_budget_refusals_total == last_over_time(comity_budget_refusals_total[1d] offset 15m)
+              unless on (job, instance) up offset 15m == 1))
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -252,11 +278,20 @@ groups:
       - alert: ComityPeerOffences
         expr: |
           delta(comity_peer_offences[1h]) > 0
-          or (comity_peer_offences > 0 unless comity_peer_offences offset 1h)
+          or (comity_peer_offences > 0
+            unless comity_peer_offences offset 1h
+            unless (comity_peer_offences == last_over_time(comity_peer_offences[1d] offset 1h)
+              unless on (job, instance) up offset 1h == 1))
           or delta(comity_snapshots_refused[1h]) > 0
-          or (comity_snapshots_refused > 0 unless comity_snapshots_refused offset 1h)
+          or (comity_snapshots_refused > 0
+            unless comity_snapshots_refused offset 1h
+            unless (comity_snapshots_refused == last_over_time(comity_snapshots_refused[1d] offset 1h)
+              unless on (job, instance) up offset 1h == 1))
           or increase(comity_malformed_blocks_total[1h]) > 0
-          or (comity_malformed_blocks_total > 0 unless comity_malformed_blocks_total offset 1h)
+          or (comity_malformed_blocks_total > 0
+            unless comity_malformed_blocks_total offset 1h
+            unless (comity_malformed_blocks_total == last_over_time(comity_malformed_blocks_total[1d] offset 1h)
+              unless on (job, instance) up offset 1h == 1))
         labels: {severity: ticket}
         annotations:
           summary: >-
@@ -289,8 +324,8 @@ groups:
     rules:
       - alert: ComityAnswerSlow
         expr: |
-          histogram_quantile(0.95, sum by (le) (increase(comity_dwell_seconds_bucket{interval="answer"}[2h]))) >
-          3600
+          histogram_quantile(0.95, sum without (job, instance, interval, side) (
+            increase(comity_dwell_seconds_bucket{interval="answer"}[2h]))) > 3600
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -301,8 +336,8 @@ groups:
           runbook: docs/reference/figures.md#dwell-times
       - alert: ComityBorderSlow
         expr: |
-          histogram_quantile(0.95, sum by (le) (increase(comity_dwell_seconds_bucket{interval="border"}[2h]))) > 4
-          * 3600
+          histogram_quantile(0.95, sum without (job, instance, interval, side) (
+            increase(comity_dwell_seconds_bucket{interval="border"}[2h]))) > 4 * 3600
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -315,7 +350,9 @@ groups:
     rules:
       - alert: ComityBackupStale
         # One gateway's backup is enough for an authority. The value is 0 before the first backup.
-        expr: time() - max by (what) (comity_gateway_backup_last_success_seconds) > 3 * 3600
+        expr: |
+          time() - max without (job, instance) (last_over_time(comity_gateway_backup_last_success_seconds[5m]))
+          > 3 * 3600
         for: 30m
         labels: {severity: ticket}
         annotations:

@@ -62,6 +62,12 @@ def test_an_alert_has_a_description_an_action_and_a_link(rule: dict[str, Any]) -
     assert section in anchors(ROOT / page)
 
 
+def test_no_alert_drops_a_label_that_the_operator_has_added() -> None:
+    """A corridor's label keeps its nodes apart from another's. One node's series may be matched by job and instance."""
+    dropping = re.compile(r"\bby\b|\bon\b(?! \(job, instance\))|\b(?:sum|min|max|avg|count)\s*\(")
+    assert [rule["alert"] for rule in alerts() if dropping.search(rule["expr"])] == []
+
+
 def test_every_alert_is_tested_to_fire() -> None:
     text = (WATCH / "alerts.test.yaml").read_text()
     rung = re.findall(r'labels: \'{alertname="(\w+)"}', text)
