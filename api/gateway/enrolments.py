@@ -74,3 +74,4 @@ class EnrolmentQueue:
     def sweep(self) -> None:
         """Delete expired requests, because they contain personal names."""
         self._notices.sweep(self._rules, self._clock())
+        self._notices.vacuum()  # also for the requests that were answered, since all have personal names

@@ -114,6 +114,7 @@ class AttachmentIndex:
             for table in ("about", "files", "lost_files", "pending_deletions"):
                 db.execute(f"DELETE FROM {table} WHERE sha256 = ?", (sha256,))
             settings.remove_setting(db, loss_setting(sha256))
+            settings.remove_setting(db, _stored_setting(sha256))
 
     def defer_deletion(self, sha256: bytes, at_s: int) -> None:
         """Record that a file is to be deleted as soon as no hold covers it."""
@@ -178,8 +179,31 @@ class AttachmentIndex:
         """Remove lost or damaged files from the index. Their subjects and senders stay, for holds and erasures."""
         rows = [(sha256,) for sha256 in hashes]
         with self._database.transaction() as db:
+            for file in filter(None, (self.find(sha256) for (sha256,) in rows)):
+                settings.set_setting(db, _stored_setting(file.sha256), f"{file.kind} {file.stored_s}")
             db.executemany(_RECORD_LOSS, rows)
             db.executemany("DELETE FROM files WHERE sha256 = ?", rows)
+
+    def forgotten(self, now_s: int) -> Iterator[tuple[bytes, str, int]]:
+        """Yield the hash, the kind and the time of storing of each lost or damaged file that has not returned.
+
+        If those were not recorded, the kind is empty, and the time is the `now_s` of the first call.
+        """
+        sql = """
+            SELECT sha256 FROM lost_files l WHERE sha256 > ?
+                AND NOT EXISTS (SELECT 1 FROM files WHERE sha256 = l.sha256)
+            ORDER BY sha256 LIMIT ?
+        """
+        after = b""
+        while page := self._rows(sql, after, _PAGE_FILES):
+            found = []
+            with self._database.transaction() as db:
+                for (sha256,) in page:
+                    settings.set_default(db, _stored_setting(sha256), f" {now_s}")
+                    kind, _, stored_s = str(settings.get_setting(db, _stored_setting(sha256))).rpartition(" ")
+                    found.append((sha256, kind, int(stored_s)))
+            yield from found
+            after = page[-1][0]
 
     def _record_loss(self, sha256: bytes) -> None:
         """Forget a file that has vanished, and keep its loss reported."""
@@ -270,6 +294,10 @@ class AttachmentIndex:
         with self._database.transaction() as db:
             settings.set_setting(db, settings.RECONCILED_S, str(at_s))
             settings.set_setting(db, settings.RECONCILED_DATABASE, database)
+
+
+def _stored_setting(sha256: bytes) -> str:
+    return f"{settings.STORED} {sha256.hex()}"
 
 
 def _bounds(first_byte: int) -> tuple[bytes, bytes]:

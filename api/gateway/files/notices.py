@@ -196,6 +196,13 @@ class NoticeStore:
         with self._transaction("notices") as db:
             db.execute(_DELETE_EXPIRED, (rules.kind, now_s, rules.kept_s))
 
+    def vacuum(self) -> None:
+        """Free what is left of deleted notices in the shared database."""
+        try:
+            self._database.vacuum("notices")
+        except OSError as error:
+            raise disk_problem(error) from error
+
 
 def ensure_folder(folder: Path) -> Path:
     """Create the folder if needed and return it. It may be a link to a folder that does not exist yet."""

@@ -19,7 +19,7 @@ its own `attachments.directory`, or in [shared storage](#shared-storage). Either
 without `[attachments]` refuses declarations with private fields, and forgets enrolment requests at a restart.
 
 A corrupt file is moved to `damaged/`, and counted in `comity_gateway_attachments_damaged`. Check the disk, and fetch
-the file again from the other authority.
+the file again from the other authority. A damaged or lost file still expires, with all its versions in a bucket.
 """
 
 from __future__ import annotations
@@ -423,16 +423,30 @@ class AttachmentStore:
         for kind in KINDS.values():
             for sha256 in self._index.stored_until(kind.name, now_s - retention_s[kind]):
                 deleted += not held(sha256) and self.delete(sha256, guard=guard)
-        # The kind of a damaged file is unknown, so it gets the longest retention time.
-        longest_s = max(retention_s.values())
-        for name, written_s in self._blobs.quarantined().items():
-            if now_s - written_s >= longest_s and not held(hash_in(name)):
-                self._prepare_deletion()
-                with guard():
-                    self._check_not_paused()
-                    self._blobs.remove_quarantined(name)
+        deleted += self._sweep_damaged(now_s, retention_s, held, guard)
         if deleted:
             log.info("attachments_over", deleted=deleted)
+        return deleted
+
+    def _sweep_damaged(
+        self, now_s: int, retention_s: dict[AttachmentKind, int], held: Callable[[bytes], bool], guard: _Guard
+    ) -> int:
+        """Delete the lost and damaged files that have expired. A bucket may still have them as older versions."""
+        deleted, longest_s = 0, max(retention_s.values())  # for a file whose kind is unknown
+        for sha256, kind, stored_s in self._index.forgotten(now_s):
+            if now_s - stored_s >= (retention_s[KINDS[kind]] if kind in KINDS else longest_s) and not held(sha256):
+                deleted += self.delete(sha256, absent=True, guard=guard)
+        for name, written_s in self._blobs.quarantined().items():
+            sha256 = hash_in(name)
+            if now_s - written_s < longest_s or held(sha256):
+                continue
+            self._prepare_deletion()
+            if sha256 and self._index.find(sha256) is None:
+                deleted += self.delete(sha256, guard=guard)
+                continue
+            with guard():  # an intact copy has returned, or this is no attachment
+                self._check_not_paused()
+                self._blobs.remove_quarantined(name)
         return deleted
 
     def _due_deletions(self) -> set[bytes]:

@@ -26,7 +26,8 @@ which a restore lists for review. The copy queue, waiting vehicles and enrolment
   or give it up as the doctor advises.
 
 Dumps and log archives of PostgreSQL contain names from enrolment requests and parts of files, so keep them only
-briefly.
+briefly. The gateway vacuums the table of those requests after each sweep. That only frees their space, so the bytes may
+stay in the table's file until they are overwritten or you run `VACUUM FULL`.
 
 ## Restore
 

@@ -409,12 +409,17 @@ def test_a_damaged_file_is_found_by_its_subject_and_deleted(opened: Opener, tmp_
     assert (store.damaged, list((tmp_path / "kept" / DAMAGED).iterdir()), store.about("KZ26-1")) == (0, [], [])
 
 
-def test_damaged_files_expire_after_the_longest_retention_time(opened: Opener, tmp_path: Path, clock: Clock) -> None:
+def test_a_damaged_file_of_unknown_kind_expires_after_the_longest_retention_time(
+    opened: Opener, tmp_path: Path, clock: Clock
+) -> None:
     store, data = opened(telemetry_days=1, envelope_days=2), batch(1)
     store.put(sha(data), TELEMETRY, TRUCK, data)
     path = path_of(tmp_path, sha(data))
     path.write_bytes(path.read_bytes()[:-1] + b"x")
     os.utime(path, (clock.now_s, clock.now_s))
+    store.close()
+    (tmp_path / "kept" / INDEX).unlink()
+    store = opened(telemetry_days=1, envelope_days=2)
     assert store.get(sha(data)) is None
     for days, left in ((1, 1), (1, 0)):
         clock.now_s += days * DAY_S
@@ -447,5 +452,5 @@ def test_a_file_under_a_legal_hold_does_not_expire_even_if_damaged(
     held = {sha(whole), sha(broken)}
     assert store.sweep(clock.now_s, lambda sha256: sha256 in held) == 1
     assert (store.get(sha(whole)), store.is_damaged(sha(broken)), store.get(sha(free))) == (whole, True, None)
-    assert store.sweep(clock.now_s) == 1
+    assert store.sweep(clock.now_s) == 2
     assert not store.is_damaged(sha(broken))

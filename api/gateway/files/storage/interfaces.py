@@ -52,6 +52,9 @@ class Database(Protocol):
         need that for inserts: otherwise a row could become visible after one with a higher number.
         """
 
+    def vacuum(self, table: str) -> None:
+        """Free what is left of a table's deleted rows. Call it outside a transaction."""
+
     def close(self) -> None: ...
 
 

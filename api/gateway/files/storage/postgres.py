@@ -105,6 +105,12 @@ class PostgresDatabase:
             connection.execute(_BEGIN, [self._schema])
             return connection.execute(sql.encode(), parameters).fetchall()[0][0]
 
+    def vacuum(self, table: str) -> None:
+        """Autovacuum waits for dozens of dead rows, which a quiet table may not have for months."""
+        sql = psycopg.sql.SQL("VACUUM (SKIP_LOCKED) {}").format(psycopg.sql.Identifier(self._schema, table))
+        with self._as_outages(), psycopg.connect(autocommit=True, **self._options) as connection:
+            connection.execute(sql)
+
     def major_version(self) -> int:
         """Return the server's major version. It sends no statement, because an old server rejects our settings."""
         with self._as_outages(), psycopg.connect(**self._options) as connection:

@@ -21,6 +21,8 @@ LATE_HOLDS = "late_holds"
 PAUSES = (RESTORED_S, DISAGREED_S, LATE_HOLDS)
 # With a hash: the file has vanished. Set until it is stored again or deleted, or the operator accepts the loss.
 LOST = "lost"
+# With a hash: the kind of a lost or damaged file, and when it was stored. Its older versions expire by these.
+STORED = "stored"
 # How many uploads a folder's index has recorded.
 UPLOADS = "uploads"
 # With the name of a table: how far the database has read and written that table's journal.

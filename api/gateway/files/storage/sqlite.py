@@ -31,6 +31,9 @@ class SqliteDatabase:
         with self._lock:
             self._db.close()
 
+    def vacuum(self, table: str) -> None:
+        """SQLite frees a row when it is deleted."""
+
     @contextmanager
     def _as_os_errors(self) -> Iterator[None]:
         try:

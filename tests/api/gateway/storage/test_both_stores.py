@@ -8,11 +8,14 @@ from dataclasses import replace
 from functools import partial
 from threading import Barrier
 
+import psycopg
 import pytest
 
 from comity._api.documents.attachments.kinds import PHOTO
 from comity._api.gateway.config import AttachmentLimits
+from comity._api.gateway.enrolments import EnrolmentQueue
 from comity._api.gateway.files import upload_parts
+from comity._api.gateway.files.notices import Notice, NoticeStore
 from comity._api.gateway.files.partial_files import PartialFiles, SharedPartialFiles
 from comity._api.gateway.files.signed_records import SignedRecords
 from comity._api.gateway.files.storage import breaker
@@ -21,7 +24,7 @@ from comity._api.gateway.files.storage.interfaces import ConcurrentChange, Stora
 from comity._api.gateway.files.store import BLOCK_BYTES, DAY_S, AttachmentDeleted, AttachmentStore, QuotaExceeded
 from tests.api.gateway.storage.seaweed_support import PLAIN, VERSIONED
 from tests.api.gateway.storage.transfer_support import failing
-from tests.support.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S, wait_until
 
 GATE, OTHER = "kz/terminal/gate-1", "kz/terminal/gate-2"
 
@@ -261,6 +264,70 @@ def test_an_erasure_leaves_no_version_in_the_bucket(site, seaweed):
     site.open().delete(sha(data))
     assert seaweed.versions(VERSIONED, prefix) == [f"{prefix}comity-identity"]
     assert list(store._blobs.hashes(sha(data)[0])) == []
+
+
+def spoil(seaweed, store, data, *, is_damaged):
+    """Overwrite or delete a file's object, as an outsider would, and let the store notice."""
+    place = {"Bucket": VERSIONED, "Key": store._blobs._key(sha(data))}
+    if is_damaged:
+        seaweed.client.put_object(**place, Body=b"damaged")
+    else:
+        seaweed.client.delete_object(**place)
+    assert store.get(sha(data)) is None
+
+
+@only_shared
+@pytest.mark.parametrize("is_damaged", [True, False])
+def test_the_older_versions_of_a_lost_or_damaged_file_expire_with_it(site, seaweed, is_damaged):
+    store, data = site.open(), photo(1)
+    put(store, data)
+    site.now_s += 29 * DAY_S
+    spoil(seaweed, store, data, is_damaged=is_damaged)
+
+    def remains_after(days, held=lambda _: False):
+        site.now_s += days * DAY_S
+        store.sweep(site.now_s, held)
+        return store._blobs.has_trace(sha(data))
+
+    store._blobs.quarantined = dict  # the bucket's clock is not the test's
+    assert remains_after(0)
+    assert remains_after(1, held=lambda _: True)
+    assert not remains_after(0)
+    assert store.is_deleted(sha(data))
+    assert store._count_losses() == 0
+
+
+@only_shared
+def test_a_file_that_was_lost_at_an_unknown_time_gets_the_longest_retention_time(site, seaweed):
+    store, data = site.open(telemetry_days=1), photo(1)
+    put(store, data)
+    spoil(seaweed, store, data, is_damaged=False)
+    with store.shared.transaction() as db:
+        db.execute("DELETE FROM settings WHERE name LIKE ?", ("stored %",))
+    remains = []
+    for days in (100, 29, 1):
+        site.now_s += days * DAY_S
+        store.sweep(site.now_s)
+        remains.append(store._blobs.has_trace(sha(data)))
+    assert remains == [True, True, False]
+
+
+@only_shared
+def test_the_names_of_expired_enrolment_requests_leave_the_tables_file(site, postgres):
+    notices = NoticeStore(shared=site.open().shared)
+    queue = EnrolmentQueue(lambda: site.now_s, notices)
+    for number in range(10):
+        notices.put(queue._rules, Notice(str(number), "", site.now_s, {"name": "Aigerim Nurlanova"}))
+
+    def is_on_disk():
+        with psycopg.connect(postgres.address, autocommit=True) as connection:
+            connection.execute("CHECKPOINT")
+            sql = "SELECT pg_read_binary_file(pg_relation_filepath(%s))"
+            return b"Nurlanova" in connection.execute(sql, [f"{site.limits.shared.schema}.notices"]).fetchone()[0]
+
+    assert is_on_disk()
+    site.now_s += DAY_S
+    wait_until(lambda: queue.sweep() or not is_on_disk(), "the vacuum")
 
 
 @pytest.mark.parametrize("is_erased", [False, True])
