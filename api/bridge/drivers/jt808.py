@@ -53,7 +53,7 @@ _TENTHS_OF_KMH_A_MS: Final = 36
 def read(_: str, payload: bytes, datum: str = "") -> tuple[Report, ...]:
     """Return the position reports in a message; other message types give none. Raises Unreadable.
 
-    `datum` is that of the coordinates: WGS-84, GCJ-02, `BY_STATUS`, or "" if nobody has said.
+    `datum` is that of the coordinates: WGS-84, GCJ-02, `BY_STATUS`, or "" if it is not configured.
     """
     message = parse_lenient_json(payload)
     header, body = message.get("header"), message.get("body")

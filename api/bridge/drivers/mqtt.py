@@ -119,7 +119,7 @@ class _QueuedMessage(NamedTuple):
 class MqttListener:
     """Subscribes to MQTT topics, passes batches of messages to `take` in a worker thread, and then acknowledges them.
 
-    If `take` raises one of `not_now`, it has stored nothing, and the same batch is retried. `say` logs connection
+    If `take` raises one of `retry_on`, it has stored nothing, and the same batch is retried. `log` gets connection
     changes, and `health` records them for the officers. With `keep_session` False the listener uses a clean session,
     and leaves the bridge's persistent session untouched. `had_session` says that an earlier run has left a session.
     """
@@ -129,10 +129,10 @@ class MqttListener:
         broker: Broker,
         topics: Sequence[str],
         take: Callable[[list[Message]], None],
-        say: Callable[[str], None],
+        log: Callable[[str], None],
         *,
         keep_session: bool = True,
-        not_now: tuple[type[Exception], ...] = (OSError,),
+        retry_on: tuple[type[Exception], ...] = (OSError,),
         health: DeviceHealth | None = None,
         had_session: bool = False,
     ) -> None:
@@ -142,9 +142,9 @@ class MqttListener:
         self._broker = broker
         self._topics = tuple(topics)
         self._take = take
-        self._log = say
+        self._log = log
         self._keep_session = keep_session
-        self._retry_on = not_now
+        self._retry_on = retry_on
         self._health = health or DeviceHealth()
         self._had_session = had_session
         self._where = f"broker {broker.host}:{broker.port}"

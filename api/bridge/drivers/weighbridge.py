@@ -113,7 +113,7 @@ class Weighbridge:
     """Reads a weighbridge continuously.
 
     `weighed` is called with each new stable mass, or 0 when the scale is empty; `tare_g` is then the tare that a gross
-    mass includes, if the scale reports one. `say` logs connection changes, `health` records faults for the officers,
+    mass includes, if the scale reports one. `log` gets connection changes, `health` records faults for the officers,
     and `unwatched` is called when the connection is lost. `moving` gets what the scale shows while it is not stable.
     `residual` gets what it shows while it counts as empty.
     `tap` gets all input in the form that `replay` takes.
@@ -123,7 +123,7 @@ class Weighbridge:
         self,
         source: OpcUaSource | TcpLineSource,
         weighed: Callable[[int], None],
-        say: Callable[[str], None],
+        log: Callable[[str], None],
         unwatched: Callable[[], None] = lambda: None,
         health: DeviceHealth | None = None,
         moving: Callable[[int], None] = lambda _: None,
@@ -140,7 +140,7 @@ class Weighbridge:
         self._shown_g = 0
         self._source = source
         self._weighed = weighed
-        self._log = say
+        self._log = log
         self._unwatched = unwatched
         self._health = health or DeviceHealth()
         self._steadiness = _Steadiness(source.steady_s)
@@ -258,7 +258,7 @@ class Weighbridge:
         # An indicator that sends only on a change may be silent. One that is asked, or repeats itself, may not.
         must_send, is_silent = bool(source.protocol or (source.format and source.format.request)), False
         previous: Weighing | bytes | None = None
-        heard_s, ask_s = time.monotonic(), 0.0
+        received_s, ask_s = time.monotonic(), 0.0
         try:
             while True:
                 if time.monotonic() >= ask_s:
@@ -270,11 +270,11 @@ class Weighbridge:
                     if is_silent:
                         self._log_status("is sending again")
                     must_send, previous = must_send or frame == previous, frame
-                    heard_s, is_silent = time.monotonic(), False
+                    received_s, is_silent = time.monotonic(), False
                     self._take(frame)
                 if not self.understood and not self._without_mass and frames.unread:
                     self.complaint = _not_understood(frames.unread)
-                if must_send and not is_silent and time.monotonic() - heard_s >= SILENCE_S:
+                if must_send and not is_silent and time.monotonic() - received_s >= SILENCE_S:
                     is_silent = True
                     self._log_status("has stopped sending")
                     self._tap(None)

@@ -89,7 +89,7 @@ class TruckConfig:
 class Fleet:
     """Processes a fleet's messages and stores the results in the inbox.
 
-    `told` is called for each new position or pending statement, in message order.
+    `on_result` is called for each new position or pending statement, in message order.
     """
 
     def __init__(
@@ -99,18 +99,18 @@ class Fleet:
         rules: FleetRules,
         inbox: Inbox,
         counts: BridgeCounters,
-        told: Callable[[str, ProcessedMessage], None] = lambda truck, taken: None,
+        on_result: Callable[[str, ProcessedMessage], None] = lambda truck, taken: None,
         on_unknown_alarm: Callable[[str, str], None] = lambda truck, alarm: None,
     ) -> None:
         self._on_unknown_alarm = on_unknown_alarm
         self.counts = counts
         # When each truck's last message arrived.
-        self.heard_ms: dict[str, int] = {}
+        self.last_message_ms: dict[str, int] = {}
         self._filters = [(without_share(topic), source) for source in sources for topic in source.topics]
         self._source_of = lru_cache(_CACHED_TOPICS)(self._find_source)
         self._rules = rules
         self._inbox = inbox
-        self._on_result = told
+        self._on_result = on_result
         self._trucks = {(name, device): truck for truck in trucks for name, device in truck.devices.items()}
         for name in (SEALS, MESSAGES, TRACCAR):
             self._trucks |= {(name, device): truck for truck in trucks for device in truck.seals}
@@ -256,7 +256,7 @@ class Fleet:
             self._on_unknown_alarm(who, alarm)
             unusable.append(("unknown alarms", f"{who}: unknown alarm {alarm}: give it a code under `alarms`"))
         if not message.retained:
-            self.heard_ms[who] = message.come_ms
+            self.last_message_ms[who] = message.come_ms
         elif not (reports := self._dated_retained(who, reports, message, unusable)):
             return taken
         reports = tuple(dating.without_stale_place(each, message) for each in reports)

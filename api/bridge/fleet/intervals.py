@@ -19,36 +19,36 @@ GAP_MS: Final = 60_000
 
 
 class ConditionInterval(NamedTuple):
-    """A period in which all reports had the same value (`said`). `told` marks that it has produced a statement."""
+    """A period in which all reports had the same value. `is_reported` marks that it has produced a statement."""
 
     from_ms: int
     to_ms: int
-    said: str
-    told: bool = False
+    value: str
+    is_reported: bool = False
 
 
 ConditionIntervals = tuple[ConditionInterval, ...]
 
 
-def values_around(stretches: ConditionIntervals, at_ms: int) -> tuple[str, str]:
+def values_around(intervals: ConditionIntervals, at_ms: int) -> tuple[str, str]:
     """Return the values reported just before and just after a time; "" where there is none."""
-    before = [each.said for each in stretches if each.from_ms <= at_ms]
-    after = [each.said for each in stretches if each.to_ms > at_ms]
+    before = [each.value for each in intervals if each.from_ms <= at_ms]
+    after = [each.value for each in intervals if each.to_ms > at_ms]
     return before[-1] if before else "", after[0] if after else ""
 
 
-def insert_report(stretches: ConditionIntervals, at_ms: int, said: str) -> ConditionIntervals:
+def insert_report(intervals: ConditionIntervals, at_ms: int, value: str) -> ConditionIntervals:
     """Return the intervals with one more report inserted."""
     parts: list[ConditionInterval] = []
-    for each in stretches:
-        if each.said != said and each.from_ms <= at_ms < each.to_ms:
+    for each in intervals:
+        if each.value != value and each.from_ms <= at_ms < each.to_ms:
             # The times of the interval's inner reports are no longer known.
             parts.append(each._replace(to_ms=max(each.from_ms, at_ms - GAP_MS)))
             parts.append(each._replace(from_ms=min(each.to_ms, at_ms + GAP_MS)))
         else:
             parts.append(each)
     place = sum(each.from_ms <= at_ms for each in parts)
-    parts.insert(place, ConditionInterval(at_ms, at_ms, said))
+    parts.insert(place, ConditionInterval(at_ms, at_ms, value))
     return _limit_count(_merge(parts, 0))
 
 
@@ -56,8 +56,10 @@ def _merge(parts: list[ConditionInterval], hole_ms: int) -> list[ConditionInterv
     joined: list[ConditionInterval] = []
     for each in parts:
         last = joined[-1] if joined else None
-        if last is not None and last.said == each.said and each.from_ms - last.to_ms <= hole_ms:
-            joined[-1] = ConditionInterval(last.from_ms, max(last.to_ms, each.to_ms), each.said, last.told or each.told)
+        if last is not None and last.value == each.value and each.from_ms - last.to_ms <= hole_ms:
+            joined[-1] = ConditionInterval(
+                last.from_ms, max(last.to_ms, each.to_ms), each.value, last.is_reported or each.is_reported
+            )
         else:
             joined.append(each)
     return joined
@@ -77,18 +79,20 @@ def _limit_count(parts: list[ConditionInterval]) -> ConditionIntervals:
 
 
 def mark_lasting_condition(
-    stretches: ConditionIntervals, at_least_ms: int, silence_ms: int
+    intervals: ConditionIntervals, at_least_ms: int, silence_ms: int
 ) -> tuple[ConditionIntervals, ConditionInterval | None]:
     """Find the first unreported condition that has lasted `at_least_ms`, and mark it as reported.
 
     Return the updated intervals and the condition's interval, or None. A gap of more than `silence_ms` ends a
     condition.
     """
-    for merged in _merge(list(stretches), silence_ms):
-        if merged.said and not merged.told and merged.to_ms - merged.from_ms >= at_least_ms:
+    for merged in _merge(list(intervals), silence_ms):
+        if merged.value and not merged.is_reported and merged.to_ms - merged.from_ms >= at_least_ms:
             noted = (
-                each._replace(told=True) if merged.from_ms <= each.from_ms and each.to_ms <= merged.to_ms else each
-                for each in stretches
+                each._replace(is_reported=True)
+                if merged.from_ms <= each.from_ms and each.to_ms <= merged.to_ms
+                else each
+                for each in intervals
             )
             return tuple(noted), merged
-    return stretches, None
+    return intervals, None

@@ -257,10 +257,10 @@ def process_report(
         now = replace(now, outside=outside)
         if left is not None:
             payload = {"code": LEFT_CORRIDOR}
-            name = f"{left.said}/{LEFT_CORRIDOR}/{left.from_ms}"
+            name = f"{left.value}/{LEFT_CORRIDOR}/{left.from_ms}"
             why = f"it is more than {rules.corridor_m} m from the route, for {rules.outside_s} s or longer"
             fix = _with_fix(payload, report, seen_ms) if is_outside else payload
-            facts.append(PendingStatement("escort.incident", left.said, fix, name, why))
+            facts.append(PendingStatement("escort.incident", left.value, fix, name, why))
     return ReportResult(now, movement if report.place is not None else "", tuple(facts))
 
 
@@ -285,7 +285,7 @@ def _new_alarms(alarms: ConditionIntervals, seen_ms: int, lasting: tuple[Inciden
     These are the alarms active in neither neighbouring report, and those active in both but not in this one, which
     therefore occurred twice.
     """
-    before, after = (said.split() for said in values_around(alarms, seen_ms))
+    before, after = (value.split() for value in values_around(alarms, seen_ms))
     now = [each.code for each in lasting]
     found = {each.code: each for each in lasting if each.code not in before and each.code not in after}
     again = "its terminal has reported this alarm twice"

@@ -22,28 +22,28 @@ class UnknownAlarms:
     def __init__(self, file: Path, health: DeviceHealth, clock_s: Callable[[], float] = time.time) -> None:
         self._file, self._health, self._clock_s = file, health, clock_s
         try:
-            self._heard_s = {
+            self._received_s = {
                 truck: {alarm: float(at_s) for alarm, at_s in alarms.items()}
                 for truck, alarms in json.loads(file.read_bytes()).items()
             }
         except (FileNotFoundError, ValueError, TypeError, AttributeError):
-            self._heard_s = {}
-        for truck in self._heard_s:
+            self._received_s = {}
+        for truck in self._received_s:
             self._publish(truck)
 
     def add(self, truck: str, alarm: str) -> None:
         """Store the alarm before its message is acknowledged. Raises OSError."""
-        now_s, known = self._clock_s(), self._heard_s.get(truck, {})
+        now_s, known = self._clock_s(), self._received_s.get(truck, {})
         if 0 <= now_s - known.get(alarm, 0) < _REFRESH_S:
             return
         newest_first = sorted((known | {alarm: now_s}).items(), key=lambda each: -each[1])
-        heard_s = self._heard_s | {truck: dict(newest_first[:_KEPT_PER_TRUCK])}
-        replace_file(self._file, json.dumps(heard_s).encode(), PRIVATE_FILE_MODE)
-        self._heard_s = heard_s
+        received_s = self._received_s | {truck: dict(newest_first[:_KEPT_PER_TRUCK])}
+        replace_file(self._file, json.dumps(received_s).encode(), PRIVATE_FILE_MODE)
+        self._received_s = received_s
         self._publish(truck)
 
     def _publish(self, truck: str) -> None:
-        left_s = {alarm: at_s + _SHOWN_S - self._clock_s() for alarm, at_s in self._heard_s[truck].items()}
+        left_s = {alarm: at_s + _SHOWN_S - self._clock_s() for alarm, at_s in self._received_s[truck].items()}
         if current := [alarm for alarm, seconds in left_s.items() if seconds > 0]:
             detail = f"unsigned alarm {', '.join(current)}"
             self._health.fault(ALERT_PREFIX + truck, DEVICE_FAULT, detail, lasts_s=max(left_s.values()))

@@ -28,17 +28,17 @@ _SPEAKERS: Final = 3
 
 
 class FleetWatch:
-    """Reports a driving truck to `health` after `silent_s` without a message. `heard_ms` has each truck's last one."""
+    """Reports a driving truck to `health` after `silent_s` without a message. `last_message_ms` is by truck."""
 
     def __init__(
         self,
-        heard_ms: Mapping[str, int],
+        last_message_ms: Mapping[str, int],
         links: Mapping[str, AsyncClient],
         health: DeviceHealth,
         silent_s: float,
         clock_s: Callable[[], float] = time.time,
     ) -> None:
-        self._heard_ms = heard_ms
+        self._last_message_ms = last_message_ms
         self._links = links
         self._health = health
         self._silent_s = silent_s
@@ -74,7 +74,7 @@ class FleetWatch:
         if self._health.is_faulty("broker"):
             self._listening_since_s = now_s
         for truck in self._links:
-            if now_s - max(self._heard_ms.get(truck, 0) / 1000, self._listening_since_s) < self._silent_s:
+            if now_s - max(self._last_message_ms.get(truck, 0) / 1000, self._listening_since_s) < self._silent_s:
                 if self._asked_s.pop(truck, None) is not None:
                     self._health.recovered(truck)
             elif not 0 <= now_s - self._asked_s.get(truck, 0.0) < RECHECK_S:

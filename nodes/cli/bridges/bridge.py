@@ -442,7 +442,7 @@ async def _run(
                 topics,
                 trucks.take,
                 output.trouble,
-                not_now=(OSError, sqlite3.Error),
+                retry_on=(OSError, sqlite3.Error),
                 health=health,
                 had_session=inbox.has_messages(),
             )
@@ -450,7 +450,7 @@ async def _run(
             running = Bridge(trucks, InboxSigner(inbox, devices, counts), sending, links, batch_s=config.batch_s)
             report = _CounterReporter(output, counts.numbers, lambda: sending.waiting)
             listener.start()
-            watching = asyncio.create_task(FleetWatch(trucks.heard_ms, links, health, config.silent_s).run())
+            watching = asyncio.create_task(FleetWatch(trucks.last_message_ms, links, health, config.silent_s).run())
             try:
                 await running.run(stopping, report.print_if_due)
             finally:

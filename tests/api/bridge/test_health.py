@@ -81,8 +81,8 @@ class Truck:
 
 async def test_only_a_driving_truck_counts_as_silent_and_only_while_the_broker_is_there() -> None:
     trucks: Any = {state: Truck(state, state) for state in ("suspended", "started", "at_border", "discharged")}
-    now_s, heard_ms, health = [1000.0], {}, DeviceHealth()
-    watch = FleetWatch(heard_ms, trucks, health, 600, lambda: now_s[0])
+    now_s, last_message_ms, health = [1000.0], {}, DeviceHealth()
+    watch = FleetWatch(last_message_ms, trucks, health, 600, lambda: now_s[0])
 
     async def silent_after(seconds: float) -> list[str]:
         now_s[0] += seconds
@@ -93,7 +93,7 @@ async def test_only_a_driving_truck_counts_as_silent_and_only_while_the_broker_i
     assert await silent_after(599) == []
     assert await silent_after(1) == ["started"]
     assert trucks["started"].alerts["fleet"]["movement"] == c.MRN
-    heard_ms["started"] = int(now_s[0] * 1000)
+    last_message_ms["started"] = int(now_s[0] * 1000)
     assert await silent_after(1) == []
     health.fault("broker", DEVICE_FAULT, "cannot be reached")
     assert await silent_after(600 + RECHECK_S) == []

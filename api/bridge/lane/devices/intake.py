@@ -59,20 +59,20 @@ class ReadingReceiver:
         self._counts = counts
         self._health = health or DeviceHealth()
         self._clock_s = clock_s
-        self._heard_s = dict.fromkeys(self._by_name, clock_s())
+        self._last_message_s = dict.fromkeys(self._by_name, clock_s())
         self._unusable = dict.fromkeys(self._by_name, 0)
 
     def check_silence(self) -> None:
         """Report the devices that have sent nothing for their `silent_s`."""
         for name, reading in self._by_name.items():
-            if reading.silent_s and self._clock_s() - self._heard_s[name] >= reading.silent_s:
+            if reading.silent_s and self._clock_s() - self._last_message_s[name] >= reading.silent_s:
                 self._health.fault(name, DEVICE_SILENT, f"no message for more than {reading.silent_s:g} s")
 
     def _receive(self, reading: ReaderConfig, payload: bytes, take: Callable[[DeviceReading], None]) -> None:
         """Parse and count a message, and pass on what is usable. Raises Unreadable, and what `take` raises."""
         name = reading.name
         self._counts.add("readings")
-        self._heard_s[name] = self._clock_s()
+        self._last_message_s[name] = self._clock_s()
         self._tap(name, payload)
         found, fault = read_all(reading, payload)
         self._unusable[name] = 0 if fault is None else self._unusable[name] + 1

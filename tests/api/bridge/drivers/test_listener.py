@@ -15,22 +15,22 @@ class Bridge:
     """`full`: its disk takes nothing."""
 
     def __init__(self, broker: Mosquitto, *, full: bool = False) -> None:
-        self.heard: queue.Queue[bytes] = queue.Queue()
-        self.said: queue.Queue[str] = queue.Queue()
+        self.received: queue.Queue[bytes] = queue.Queue()
+        self.logged: queue.Queue[str] = queue.Queue()
         self._full = full
-        self.listener = MqttListener(broker.broker, ["trucks/#"], self._take, self.said.put)
+        self.listener = MqttListener(broker.broker, ["trucks/#"], self._take, self.logged.put)
         self.listener.start()
-        while "connected" not in self.said.get(timeout=PATIENCE_S):
+        while "connected" not in self.logged.get(timeout=PATIENCE_S):
             pass
 
     def _take(self, messages: list[Message]) -> None:
         for message in messages:
-            self.heard.put(message.payload)
+            self.received.put(message.payload)
         if self._full:
             raise OSError("no space left on device")
 
     def hears(self, number: int) -> list[bytes]:
-        return [self.heard.get(timeout=PATIENCE_S) for _ in range(number)]
+        return [self.received.get(timeout=PATIENCE_S) for _ in range(number)]
 
 
 def test_a_message_that_was_not_stored_is_redelivered(tmp_path: Path) -> None:

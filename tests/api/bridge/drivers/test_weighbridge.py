@@ -305,13 +305,13 @@ async def test_check_detects_a_silent_weighbridge(monkeypatch: pytest.MonkeyPatc
 
 async def test_an_unknown_format_is_logged_once() -> None:
     masses: list[int] = []
-    said: list[str] = []
+    logged: list[str] = []
     async with indicator_of(b"ST,GS,+0033400kg\r\nTICKET 17\r\nUS,GS,+0000100kg\r\n") as source:
-        reading = asyncio.create_task(Weighbridge(source, masses.append, said.append).run())
+        reading = asyncio.create_task(Weighbridge(source, masses.append, logged.append).run())
         await until(lambda: len(masses) > 5)
         reading.cancel()
-    assert len(said) == 2
-    assert "sends 'TICKET 17', which is not understood" in said[1]
+    assert len(logged) == 2
+    assert "sends 'TICKET 17', which is not understood" in logged[1]
 
 
 @pytest.mark.parametrize(("lines", "is_watched"), [(3, False), (1, True)])
@@ -320,25 +320,25 @@ async def test_an_indicator_that_falls_silent_counts_as_disconnected(
 ) -> None:
     """It was switched off: who stands there now is another vehicle. One that speaks only of changes may be silent."""
     monkeypatch.setattr(weighbridge, "SILENCE_S", 0.02)
-    told: list[object] = []
-    said: list[str] = []
+    events: list[object] = []
+    logged: list[str] = []
 
     async def indicator(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(b"\r\n" + b"ST,GS,+0033400kg\r\n" * lines)
-        await (asyncio.sleep(0.1) if is_watched else until(lambda: "unwatched" in told))
+        await (asyncio.sleep(0.1) if is_watched else until(lambda: "unwatched" in events))
         writer.write(b"ST,GS,+0033400kg\r\nST,GS,+0044000kg\r\n")
         monkeypatch.setattr(weighbridge, "SILENCE_S", PATIENCE_S)  # the silence that follows is not under test
         await asyncio.sleep(PATIENCE_S)
 
     server = await asyncio.start_server(indicator, "127.0.0.1", 0)
     source = TcpLineSource("127.0.0.1", server.sockets[0].getsockname()[1])
-    bridge = Weighbridge(source, told.append, said.append, lambda: told.append("unwatched"))
+    bridge = Weighbridge(source, events.append, logged.append, lambda: events.append("unwatched"))
     reading = asyncio.create_task(bridge.run())
-    await until(lambda: 44_000_000 in told)
+    await until(lambda: 44_000_000 in events)
     reading.cancel()
     server.close()
-    assert told == [33_400_000, *([] if is_watched else ["unwatched", 33_400_000]), 44_000_000]
-    assert [each.partition(": ")[2] for each in said] == (
+    assert events == [33_400_000, *([] if is_watched else ["unwatched", 33_400_000]), 44_000_000]
+    assert [each.partition(": ")[2] for each in logged] == (
         ["connected"] if is_watched else ["connected", "has stopped sending", "is sending again"]
     )
 
@@ -360,7 +360,7 @@ async def test_a_connection_to_an_indicator_without_power_is_detected_as_dead(mo
 
 async def test_a_dropped_connection_is_reopened() -> None:
     masses: list[int] = []
-    said: list[str] = []
+    logged: list[str] = []
     kilograms = iter(range(38_000, 39_000))
 
     async def indicator(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -370,12 +370,12 @@ async def test_a_dropped_connection_is_reopened() -> None:
 
     server = await asyncio.start_server(indicator, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
-    reading = asyncio.create_task(Weighbridge(TcpLineSource("127.0.0.1", port), masses.append, said.append).run())
+    reading = asyncio.create_task(Weighbridge(TcpLineSource("127.0.0.1", port), masses.append, logged.append).run())
     await until(lambda: len(masses) >= 4)
     reading.cancel()
     server.close()
     assert masses[:4] == [0, 38_000_000, 0, 38_001_000]
-    assert said[:2] == [
+    assert logged[:2] == [
         f"weighbridge 127.0.0.1:{port}: connected",
         f"weighbridge 127.0.0.1:{port}: connection closed; trying again",
     ]

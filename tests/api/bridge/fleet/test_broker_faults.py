@@ -38,13 +38,13 @@ def sooner(monkeypatch: pytest.MonkeyPatch) -> None:
 
 class Listening:
     def __init__(self, broker: Broker, topic: str, **options: Any) -> None:
-        self.heard: queue.Queue[list[Message]] = queue.Queue()
-        self.said: queue.Queue[str] = queue.Queue()
+        self.received: queue.Queue[list[Message]] = queue.Queue()
+        self.logged: queue.Queue[str] = queue.Queue()
         self.health = DeviceHealth()
-        self.listener = MqttListener(broker, [topic], self.heard.put, self.said.put, health=self.health, **options)
+        self.listener = MqttListener(broker, [topic], self.received.put, self.logged.put, health=self.health, **options)
 
-    def says(self, words: str) -> str:
-        while words not in (text := self.said.get(timeout=PATIENCE_S)):
+    def wait_for_log(self, words: str) -> str:
+        while words not in (text := self.logged.get(timeout=PATIENCE_S)):
             pass
         return text
 
@@ -68,9 +68,9 @@ def test_a_command_counts_only_if_the_broker_passes_it_on(tmp_path: Path) -> Non
         with pytest.raises(BrokerRefused, match="has no subscriber to gate/2/barrier"):
             publish_once(broker, "gate/2/barrier", b"open", timeout_s=PATIENCE_S)
         with listening(broker, "gate/2/#", keep_session=False) as lane:
-            lane.says("connected")
+            lane.wait_for_log("connected")
             lane.listener.publish("gate/2/barrier", b"open", timeout_s=PATIENCE_S)
-            assert lane.heard.get(timeout=PATIENCE_S)[0].payload == b"open"
+            assert lane.received.get(timeout=PATIENCE_S)[0].payload == b"open"
 
 
 def test_a_broker_that_hangs_up_after_a_refusal_is_not_blamed_on_the_client_id() -> None:
@@ -90,7 +90,7 @@ def test_a_broker_that_hangs_up_after_a_refusal_is_not_blamed_on_the_client_id()
         threading.Thread(target=refuse, args=(server,), daemon=True).start()
         with listening(Broker("127.0.0.1", server.getsockname()[1], "x"), keep_session=False) as lane:
             for _ in range(rounds):
-                while not (text := lane.said.get(timeout=PATIENCE_S)).endswith(": connected"):
+                while not (text := lane.logged.get(timeout=PATIENCE_S)).endswith(": connected"):
                     assert refusal in text
                 with pytest.raises(BrokerRefused, match=refusal):
                     lane.listener.publish("barrier/2", b"open", timeout_s=PATIENCE_S)
@@ -99,19 +99,19 @@ def test_a_broker_that_hangs_up_after_a_refusal_is_not_blamed_on_the_client_id()
 def test_a_session_of_version_3_resumes_with_5_and_a_lost_one_is_reported(tmp_path: Path) -> None:
     with mosquitto(tmp_path) as server:
         with listening(replace(server.broker, version="3.1.1")) as before:
-            before.says("connected")
+            before.wait_for_log("connected")
         publish(server, [("trucks/1", b"meanwhile")])
         with listening(server.broker, had_session=True) as bridge:
-            bridge.says("session resumed")
-            assert (bridge.heard.get(timeout=PATIENCE_S)[0].payload, bridge.listener.version) == (b"meanwhile", "5")
+            bridge.wait_for_log("session resumed")
+            assert (bridge.received.get(timeout=PATIENCE_S)[0].payload, bridge.listener.version) == (b"meanwhile", "5")
             assert not bridge.health.is_faulty("broker session")
             server.stop()
-            bridge.says("cannot be reached: Connection refused")
+            bridge.wait_for_log("cannot be reached: Connection refused")
             assert bridge.health.is_faulty("broker")
             (tmp_path / "mosquitto.db").unlink()
             server.start()
-            bridge.says("has lost the bridge's session")
-            bridge.says("connected")
+            bridge.wait_for_log("has lost the bridge's session")
+            bridge.wait_for_log("connected")
             assert bridge.health.is_faulty("broker session")
 
 
@@ -127,13 +127,13 @@ def test_a_redelivery_has_the_flag_and_its_first_packet_id(tmp_path: Path) -> No
             publish(server, [("trucks/1", b"will")])
             first = deliveries.get(timeout=PATIENCE_S)
         with listening(server.broker) as bridge:
-            (again,) = bridge.heard.get(timeout=PATIENCE_S)
+            (again,) = bridge.received.get(timeout=PATIENCE_S)
     assert (first.dup, again.redelivered, again.packet_id) == (False, True, first.mid)
 
 
 def test_two_bridges_with_one_client_id_are_told_so(tmp_path: Path) -> None:
     with mosquitto(tmp_path) as server, listening(server.broker) as one, listening(server.broker):
-        assert "'comity-test'" in one.says("does another client use the client_id")
+        assert "'comity-test'" in one.wait_for_log("does another client use the client_id")
 
 
 def test_a_broker_without_version_5_gets_3() -> None:
@@ -199,9 +199,9 @@ def test_a_broker_that_has_spoken_version_5_is_not_given_3_for_hanging_up(tmp_pa
         closing(Balancer(server.broker, {2, 4, 5})) as balancer,
         listening(balancer.broker, keep_session=False) as lane,
     ):
-        lane.says(": connected")
+        lane.wait_for_log(": connected")
         balancer.sockets[1].shutdown(socket.SHUT_RDWR)
-        lane.says(": connected")
+        lane.wait_for_log(": connected")
         assert lane.listener.version == "5"
 
 
@@ -220,14 +220,14 @@ def test_messages_that_have_waited_in_the_session_are_not_live(
         broker = replace(server.broker, version=version)
         for _ in range(2):  # the second connection finds a subscription that has an identifier
             with listening(broker, topic) as before:
-                before.says("connected")
+                before.wait_for_log("connected")
         publish(server, [("trucks/1", b"meanwhile")] * 20)
         with listening(broker, topic) as bridge:
-            bridge.says("session resumed")
+            bridge.wait_for_log("session resumed")
             publish(server, [("trucks/1", b"now")])
             messages: list[Message] = []
             while len(messages) < 21:
-                messages += bridge.heard.get(timeout=PATIENCE_S)
+                messages += bridge.received.get(timeout=PATIENCE_S)
     assert [each.payload for each in messages if each.is_live] == [b"now"]
 
 
@@ -256,7 +256,7 @@ def test_a_running_bridge_says_what_is_wrong_with_tls(certificates: Path) -> Non
             (complete, "connected"),
         ):
             with listening(broker) as bridge:
-                assert words in bridge.said.get(timeout=PATIENCE_S)
+                assert words in bridge.logged.get(timeout=PATIENCE_S)
 
 
 @pytest.mark.parametrize("command", ["check", "fleet"])
@@ -287,8 +287,8 @@ def test_an_odd_property_silences_nobody(tmp_path):
     properties.ContentType, properties.CorrelationData = "text/plain", b"\x0b\xff"
     properties.PayloadFormatIndicator, properties.MessageExpiryInterval = 1, 0x0B0B0B
     with mosquitto(tmp_path) as server, listening(server.broker) as bridge:
-        bridge.says("connected")
+        bridge.wait_for_log("connected")
         with closing(connect(server.broker, keep_session=False)) as truck:
             for qos in (1, 0):
                 truck._client.publish("trucks/1", b"odd", qos, properties=properties)
-                assert bridge.heard.get(timeout=PATIENCE_S)[0].payload == b"odd"
+                assert bridge.received.get(timeout=PATIENCE_S)[0].payload == b"odd"

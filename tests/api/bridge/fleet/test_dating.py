@@ -95,7 +95,7 @@ def test_what_a_broker_has_retained_without_a_time_is_only_shown_to_the_officers
 
     assert bridge.results == []
     assert bridge.unsigned_alarms == ["07 of 1, retained without a usable time"]
-    assert bridge.fleet.heard_ms == {}
+    assert bridge.fleet.last_message_ms == {}
 
 
 def test_a_retained_alarm_belongs_to_the_trip_of_its_own_time(bridge):
