@@ -269,7 +269,7 @@ class BrokerConnection:
 
     def _on_connect(self, _: Client, __: Any, flags: ConnectFlags, reason: ReasonCode, offers: Any) -> None:
         self.session_present = flags.session_present
-        if self.session_present and self.version == MQTT_5 and getattr(offers, "SubscriptionIdentifierAvailable", 1):
+        if self.session_present and self.version == MQTT_5 and getattr(offers, "SubscriptionIdentifierAvailable", True):
             self._subscription_id = random.randint(1, _MAX_SUBSCRIPTION_ID)
         self._connack.put(reason)
 

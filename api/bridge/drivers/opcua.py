@@ -124,10 +124,9 @@ async def read_measured(client: Any, nodes: Sequence[Any]) -> list[Any]:
 
     answers = await client.read_attributes(nodes)
     for status in (each.StatusCode.value for each in answers):
-        if status & _STATUS_NAME_BITS:
-            raise UaStatusCodeError(status & _STATUS_NAME_BITS)
-        if status & _AT_UPPER_LIMIT == _AT_UPPER_LIMIT:
-            raise UaStatusCodeError(StatusCodes.BadOutOfRange)
+        is_at_limit = status & _AT_UPPER_LIMIT == _AT_UPPER_LIMIT
+        if fault := status & _STATUS_NAME_BITS or (StatusCodes.BadOutOfRange if is_at_limit else 0):
+            raise UaStatusCodeError(fault)  # type: ignore[no-untyped-call]
     return [None if each.Value is None else each.Value.Value for each in answers]
 
 

@@ -25,7 +25,7 @@ PROTECT = {"required", "yes_needs_plate", "needs_attested_tare", "needs_named_ca
 PROTECT |= {"weighed_until_open"}
 # These describe the site or choose a feature, or another part checks what they allow.
 NEUTRAL = {"console", "dial", "push", "creates_queue", "create_queue", "trailer", "reads_trailers", "weighs_net"}
-NEUTRAL |= {"has_implied_kinds", "zero_between_trucks"}
+NEUTRAL |= {"has_implied_kinds", "zero_between_trucks", "unconfirmed_barrier"}
 EXPLAINED = {
     "open": "an output goes to the authority's own system, which is what its envelope key is for",
     "opens_offline": "a lane opens offline only for a truck whose pass it has verified and compared",
