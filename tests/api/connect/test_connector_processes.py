@@ -393,8 +393,8 @@ def names_and_rights_are_checked(world, broker, tmp_path):
             "out.typo": 'queue = "ledgr"',
             "out.closed": 'exchange = "Zoll"',
             "out.open": 'queue = "full"',
-            "in.secret": 'queue = "Zoll"',
-            "in.readable": 'queue = "full"',
+            "in.secret": f'{KINDS}queue = "Zoll"',
+            "in.readable": f'{KINDS}queue = "full"',
         }
         tables = "".join(f"[{name}]\n{common}{line}\n" for name, line in channels.items())
         results = json.loads(
