@@ -1096,6 +1096,8 @@ export const FREEING = [
 
 export const FREEING_PREFIX = "freeing/";
 
+export const REASONS_ARE_RECORDED = 4294967296;
+
 export const RECOGNITION = [
   "state",
   "version",

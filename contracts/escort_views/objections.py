@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from comity._contracts.declaration import objections
 from comity._contracts.declaration.export_trucks import listed_trucks
+from comity._contracts.declaration.given_up_trips import given_up_trips
 from comity._contracts.declaration.objections import Objection
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement, load_movement
@@ -19,7 +20,7 @@ _DESCRIPTIONS = {
     objections.REFUSAL: "the goods of {mrn} are refused",
     objections.TURNED_AWAY: "{mrn} was turned away",
     objections.SENT_HOME: "goods of {mrn} were sent home",
-    objections.DOCUMENT: "a document was stopped, or had findings",
+    objections.DOCUMENT: "a document was stopped, had findings or awaited a result",
     objections.EARLIER_RETURN: "an earlier movement was given up",
 }
 
@@ -49,9 +50,7 @@ def review_objections(export: Declaration, working: WorkingSet) -> ObjectionRevi
     total, listed = objections.load_objections(working, export.ucr)
     freeing = objections.load_freeing(working, export.ucr)
     refused = objections.refused_trucks(export)
-    has_cause = bool(refused or listed) or working.has(objections.objections_key(export.ucr))
-    # Most exports end here, so that their listing does not depend on every truck.
-    if not has_cause or freeing.has_closed(total):
+    if freeing.has_closed(total):
         return ObjectionReview(total, [], [])
     standing = [each for each in listed if not freeing.has_closed(each.number)]
     if not freeing.has_closed(freeing.last_refusal):
@@ -63,6 +62,10 @@ def review_objections(export: Declaration, working: WorkingSet) -> ObjectionRevi
 
 
 def freeing_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
+    # Most exports end here, so that their listing does not depend on every truck.
+    has_record = working.has(objections.objections_key(export.ucr)) or given_up_trips(working, export.ucr)
+    if not (has_record or objections.refused_trucks(export)):
+        return
     review = review_objections(export, working)
     if review.waiting and objections.can_free_trucks(working):
         roles = (OFFICER, SYSTEM)

@@ -208,12 +208,14 @@ class Matcher:
 
     # Finding documents.
 
-    def documents_named_for(self, goods: DeclaredGoods) -> Iterator[str]:
-        """Yield the documents for goods that a declaration cites or has been presented with, and may use."""
+    def documents_named_for(self, goods: DeclaredGoods, mrns: Iterable[str]) -> Iterator[str]:
+        """Yield the documents for its goods that a declaration cites, or that it or these movements were given."""
         of_goods = (kind for kind in self._kinds.values() if kind.applies_to == kinds.GOODS)
-        for name in dict.fromkeys(each for kind in of_goods for each in self._ids_for_goods(kind, goods)):
+        names = [each for kind in of_goods for each in self._ids_for_goods(kind, goods)]
+        names += (each for mrn in mrns for each in presented_for_movement(self._working, mrn))
+        for name in dict.fromkeys(names):
             record = load_document(self._working, name)
-            if record is not None and self._is_for(record, goods.declarant, goods.ucr):
+            if record and record.applies_to == kinds.GOODS and self._is_for(record, goods.declarant, goods.ucr):
                 yield name
 
     def _ids_for_goods(self, kind: DocumentKind, goods: DeclaredGoods) -> Iterator[str]:

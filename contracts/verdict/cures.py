@@ -85,5 +85,5 @@ def _was_recorded_since(timeline: Timeline, finding: Finding) -> bool:
     since = (
         change for each in timeline.amendments if each.recorded_ms >= finding.recorded_ms for change in each.changes
     )
-    values = (new for name, _, new in since if name == _AMENDED_FIELDS[finding.kind])
+    values = (change.new for change in since if change.field == _AMENDED_FIELDS[finding.kind])
     return any(finding.subject in new if finding.subject else finding.seen == new for new in values)

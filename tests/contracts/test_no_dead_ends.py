@@ -62,7 +62,10 @@ def reached() -> Reached[Today]:
 
 
 def test_the_search_exercises_every_declaration_event(reached: Reached[Today]) -> None:
-    assert reached.taken == {f"declaration.{event}" for event in EVENTS} - {"declaration.lodge"}
+    assert reached.taken == {f"declaration.{event}" for event in EVENTS} - {
+        "declaration.lodge",
+        "declaration.free_trucks",
+    }
     assert len(reached.ledgers) > 100
 
 

@@ -31,9 +31,11 @@ from comity._contracts.declaration.objections import (
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.rules.notes import with_reference
 from comity._contracts.kernel.machine import Context, Effect, Guard, refuses
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity._contracts.kernel.outcome import Outcome
 
 HandoverTime = Callable[[Context, str], int | None]
+_FREED = "trucks are freed "
 
 
 def count_refusal(ctx: Context, after: Declaration) -> Declaration:
@@ -94,10 +96,17 @@ def frees_further_trucks(handover_time: HandoverTime) -> Guard:
     return freeing_is_new
 
 
-def _described(ctx: Context) -> str:
-    return (
-        "the objections are closed" if ctx.payload.get("close") else f"trucks up to {ctx.payload['handover']} are freed"
-    )
+def _with_note(ctx: Context, record: Declaration) -> Declaration:
+    """Replace the note of the previous freeing, so that a long lot's freeings push out no remark."""
+    if len(record.notes) < MAX_NOTES_KEPT:  # a full list must stay full, because it may have lost an adverse note
+        others = (each for each in record.notes if not (_is_plain_reference(each) and each.text.startswith(_FREED)))
+        record = record.with_additions(notes=tuple(others))
+    freed = "until the next objection" if ctx.payload.get("close") else f"up to {ctx.payload['handover']}"
+    return with_reference(ctx, record, _FREED + freed)
+
+
+def _is_plain_reference(note: Note) -> bool:
+    return note.kind == "reference" and not (note.result or note.status or note.sha256 or note.record or note.settles)
 
 
 def freeing_trucks(handover_time: HandoverTime) -> Effect:
@@ -106,6 +115,6 @@ def freeing_trucks(handover_time: HandoverTime) -> Effect:
         take_over_objections(ctx.working, record.ucr)
         store_freeing(ctx.working, record.ucr, _after_freeing(ctx, handover_time))
         # Whoever watches the export's record for changed verdicts would otherwise miss the freeing.
-        return with_reference(ctx, record, _described(ctx))
+        return _with_note(ctx, record)
 
     return free_trucks

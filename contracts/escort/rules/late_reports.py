@@ -19,6 +19,8 @@ def note_late_report(ctx: Context, draft: MovementDraft) -> None:
     """A yard's lane is left out, because it would report the seals that customs have cut at the unloading."""
     if not draft.is_from_yard or draft.before.phase != CLOSED or draft.passage:
         return
+    if ctx.issuer.authority != draft.timeline.custody[-1].authority:  # it cannot have seen the truck
+        return
     own_seals = {seal.id for seal in draft.seals}
     seals = (each for each in ctx.payload.get("seals", ()) if each["id"] in own_seals)
     reports = [f"seal {each['id']} is {each['state']}" for each in seals if each["state"] != states.INTACT]

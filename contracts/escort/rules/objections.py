@@ -8,16 +8,17 @@ from __future__ import annotations
 
 from comity._contracts.declaration import objections
 from comity._contracts.declaration.given_up_trips import given_up_trips
-from comity._contracts.declaration.import_decisions import trip_tag
 from comity._contracts.declaration.required_documents import declared_goods, direction_of
 from comity._contracts.escort.account import last_handover
-from comity._contracts.escort.additions import OpenObjection
+from comity._contracts.escort.additions import REASONS_ARE_RECORDED, OpenObjection
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.timeline import ABOARD, PLANNED, RETURNED, TAKEN_OFF
+from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.official_documents.coverage import Matcher
 from comity._contracts.official_documents.indexes import ISSUED_KEY
 from comity._contracts.official_documents.objections import adverse_decisions
+from comity._contracts.official_documents.write_offs import movement_documents, totals
 
 # These say nothing against the goods. `checked` says expressly that there is no objection.
 _TECHNICAL_REASONS = ("vehicle_fault", "equipment_fault", "outage", "data_error", "checked")
@@ -25,9 +26,11 @@ _TECHNICAL_REASONS = ("vehicle_fault", "equipment_fault", "outage", "data_error"
 
 def record_returned_goods(draft: MovementDraft) -> None:
     """Record an objection for each export whose goods the statement turns away or sends home."""
-    reason_code = next((each for each in draft.reason_codes if each not in _TECHNICAL_REASONS), None)
     # Plans change every day, and the importing side has not seen a truck that never started.
-    if reason_code is None or draft.before.phase == PLANNED:
+    if draft.before.phase == PLANNED:
+        return
+    reason_code = next((each for each in draft.reason_codes if each not in _TECHNICAL_REASONS), None)
+    if reason_code is None and not _has_findings(draft):
         return
     steps = {what for what, _ in draft.new_steps}
     kind = objections.TURNED_AWAY if StepKind.HANDOVER_REFUSED in steps else objections.SENT_HOME
@@ -38,7 +41,12 @@ def record_returned_goods(draft: MovementDraft) -> None:
     else:
         ucrs = _left_at_home(draft)
     for ucr in sorted(ucrs):
-        objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code)
+        objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code or "")
+
+
+def _has_findings(draft: MovementDraft) -> bool:
+    """One side's technical reason must not hide what the other side has noted."""
+    return any(note.result == "findings" and note.status != RETRACTED for note in draft.timeline.notes)
 
 
 def _left_at_home(draft: MovementDraft) -> set[str]:
@@ -67,14 +75,8 @@ def store_open_objections(draft: MovementDraft) -> None:
             objections.take_over_objections(draft.working, ucr)
             others = (each for each in draft.additions.objections if each.ucr != ucr)
             draft.amend_additions(objections=(*others, OpenObjection(ucr, listed[-1].number)))
-        _drop_predecessors(draft, ucr)
-
-
-def _drop_predecessors(draft: MovementDraft, ucr: str) -> None:
-    """The objections have taken their place. The verdict doubts a truck that keeps one, even after a breakdown."""
-    if draft.additions.predecessors:
-        tags = {trip_tag(ucr, mrn) for mrn in given_up_trips(draft.working, ucr)}
-        draft.amend_additions(predecessors=tuple(each for each in draft.additions.predecessors if each not in tags))
+    if ucrs and draft.additions.predecessors:
+        draft.amend_additions(predecessors=tuple(sorted({*draft.additions.predecessors, REASONS_ARE_RECORDED})))
 
 
 def _record_stopped_documents(draft: MovementDraft, ucr: str) -> None:
@@ -84,8 +86,11 @@ def _record_stopped_documents(draft: MovementDraft, ucr: str) -> None:
         return
     export = draft.declaration(ucr)
     goods = declared_goods(ucr, export.declarant, export.content)
-    documents = Matcher(working, direction_of(export), draft.time_ms).documents_named_for(goods)
-    decisions = {each for document in documents for each in adverse_decisions(working, document)}
+    trips = (draft.plan.mrn, *given_up_trips(working, ucr))
+    used = totals(working, movement_documents(working, draft.plan.mrn))
+    decisions: set[str] = set()
+    for document in Matcher(working, direction_of(export), draft.time_ms).documents_named_for(goods, trips):
+        decisions.update(adverse_decisions(working, document, used))
     key = f"documents/objected/{ucr}"
     if decisions and not decisions.issubset(working.row(key) or ()):
         working.put(key, tuple(sorted(decisions)))

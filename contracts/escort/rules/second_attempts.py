@@ -2,7 +2,6 @@
 
 A refusal names a trip. If that trip gives up its goods, only the trucks that load afterwards can have them. A
 certificate shows no other trip, so each movement stores these predecessors itself. The refusal may be recorded later.
-Since version 12 they last only until the handover, when `objections` takes over.
 
 The export has a row with its given-up trips. Each has a count of *successors*: the trucks that name it as a predecessor
 and still have goods of that export. For example:

@@ -214,8 +214,8 @@ def event_commands(contract: str, *own: click.Command) -> Iterator[click.Command
     """Yield a command for each event. One of `own` takes the place of that with its name."""
     by_name = {command.name: command for command in own}
     for event, schema in _newest(contract).schemas.items():
-        # Files, receipts and devices are the sources of these.
-        is_elsewhere = event in ("attach", "position") or event.endswith("_import")
+        # Files, devices and `comity inbound` are the sources of these.
+        is_elsewhere = event in ("attach", "position", "free_trucks") or event.endswith("_import")
         # A ruling that one side has signed as `resolve` is completed only by the same event.
         is_superseded = bool(schema.superseded_by) and event != "resolve"
         if not is_elsewhere and not is_superseded and all(is_typeable(each) for each in schema.fields if each.required):

@@ -10,7 +10,7 @@ from tests.support.contracts.customs import colleague
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses.chained_post import ChainedPost
-from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, KZ, WHY, MemoryPost
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, KZ, MACHINES, WHEAT, WHY, MemoryPost
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots.checks import routine_obstacle, verdict
 from tests.support.lots.lot import number
@@ -189,6 +189,94 @@ def test_an_awaited_result_is_no_objection():
     post.do("document.note", CN, document, result)
 
     assert verdict(post, mrn) == "yes"
+
+
+def test_a_spare_certificate_does_not_evade_an_awaited_result():
+    post = MemoryPost(phytosanitary="10")
+    cited, ucr = post.certificate(90), post.wheat(90)
+    post.do("document.note", CN, cited, {"kind": "laboratory", "pending": True})
+
+    post.do("document.present", AGRO, post.certificate(90, "2"), {"ucr": ucr})
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
+
+
+@pytest.mark.parametrize("on_another_trip", [False, True])
+def test_a_stopped_certificate_that_names_only_its_truck_counts(on_another_trip):
+    post = MemoryPost()
+    ucr = post.declare(90, hs=WHEAT)
+    post.require(phytosanitary="10")
+    mrn = post.trip(ucr, "sealed")
+    stopped = post.certificate(30, "1", mrn=mrn)
+    post.on(mrn, "at_border")
+    if on_another_trip:
+        post.do("end", KZ, mrn, {"result": "returned", **BREAKDOWN})
+        mrn = post.trip(ucr, "sealed")
+
+    post.certificate(30, "2", mrn=mrn)
+    post.do("document.withdraw_recognition", CN, stopped, HEALTH)
+
+    assert verdict(post, post.on(mrn, "discharged")) == "not_yet"
+
+
+def test_a_technical_reason_does_not_hide_findings():
+    post = MemoryPost()
+    ucr = post.declare(90)
+    mrn = post.trip(ucr, "offered")
+    post.do("note", CN, mrn, {"kind": "laboratory", "result": "findings"})
+
+    post.do("end", KZ, mrn, {"result": "returned", **BREAKDOWN})
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
+
+
+def test_a_breakdown_counts_once_its_trip_is_refused():
+    post = MemoryPost()
+    ucr = post.declare(120)
+    first = post.trip(ucr, "started")
+    post.do("end", KZ, first, {"result": "returned", **BREAKDOWN})
+    end = post.last_statement.id
+    follower = post.trip(ucr, "discharged")
+    post.do("undo", KZ, first, {"statement": end, **WHY})
+
+    refuse(post, ucr, post.on(first, "discharged"))
+
+    assert verdict(post, follower) == "not_yet"
+
+
+def test_a_breakdown_casts_no_doubt_on_another_export():
+    post = MemoryPost()
+    ucr, other = post.declare(30), post.declare(30)
+    turn_back(post, ucr, BREAKDOWN)
+    mrn = post.trip(ucr, "sealed")
+
+    post.do("amend", KZ, mrn, {"declarations": [other], "reason_code": "data_error"})
+
+    assert verdict(post, post.on(mrn, "discharged")) == "yes"
+
+
+@pytest.mark.parametrize(("event", "fields"), [("clear_import", {}), ("cancel_import", HEALTH | {"refused": True})])
+def test_a_later_step_of_a_refusal_frees_no_truck(event, fields):
+    post = MemoryPost()
+    ucr, named = post.declare(120), {"number": number(1)}
+    refusal = {"procedure": "refusal", "figures": {"goods": [{"hs": MACHINES}]}}
+    post.do("declaration.declare_import", CN, ucr, named | refusal)
+    post.do("declaration.assign_import", CN, ucr, named | {"movements": [post.trip(ucr, "discharged")]})
+    post.do("declaration.release_import", CN, ucr, named)
+    later = post.trip(ucr, "discharged")
+
+    post.do(f"declaration.{event}", CN_SYSTEM, ucr, named | fields)
+
+    assert verdict(post, later) == "not_yet"
+
+
+def test_a_freeing_replaces_the_note_of_the_previous_one():
+    post, ucr = lot_with_return()
+    for _ in range(2):
+        mrn = post.trip(ucr, "discharged")
+        free(post, ucr)
+
+    assert [note.text for note in post.declaration(ucr).notes] == [f"trucks are freed up to {mrn}"]
 
 
 def test_a_cleared_export_can_be_freed():

@@ -13,3 +13,8 @@ def scenes():
 def earlier_scenes():
     """Under the contracts of release 0.13.0."""
     return all_scenes(11)
+
+
+@pytest.fixture(scope="session")
+def scenes_of_0_12_0():
+    return all_scenes(10)

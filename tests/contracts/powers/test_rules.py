@@ -133,12 +133,12 @@ def test_every_event_is_accepted_in_some_scene(scenes):
         ("started: return approved", KZ, "escort.amend", "declarations=1 reason_code=data_error", 3),
     ],
 )
-def test_the_walk_finds_the_faults_of_release_0_12_0(earlier_scenes, scenes, name, sender, kind, label, rule):
+def test_the_walk_finds_the_faults_of_release_0_12_0(scenes_of_0_12_0, scenes, name, sender, kind, label, rule):
     def broken_rules(scene):
         sample = sample_of(scene, sender_named(sender), kind, label)
         return [each.rule for each in judge(scene, observe(scene), sender_named(sender), sample) if unexplained([each])]
 
-    assert rule in broken_rules(earlier_scenes[name])
+    assert rule in broken_rules(scenes_of_0_12_0[name])
     assert broken_rules(scenes[name]) == []
 
 
@@ -152,12 +152,12 @@ def test_the_walk_finds_the_faults_of_release_0_12_0(earlier_scenes, scenes, nam
     ],
 )
 def test_a_flood_of_release_0_12_0_is_found_and_does_no_harm_now(
-    earlier_scenes, scenes, name, sender, kind, label, harm
+    scenes_of_0_12_0, scenes, name, sender, kind, label, harm
 ):
     def harm_in(scene):
         return harm_of_flood(scene, sender_named(sender), sample_of(scene, sender_named(sender), kind, label))
 
-    assert harm in harm_in(earlier_scenes[name])
+    assert harm in harm_in(scenes_of_0_12_0[name])
     assert harm_in(scenes[name]) == []
 
 

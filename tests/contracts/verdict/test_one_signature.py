@@ -101,6 +101,18 @@ def test_a_yards_late_report_awaits_a_result(result, expected):
     assert verdict(post, mrn) == expected
 
 
+def test_the_loading_yard_cannot_report_on_a_truck_that_has_ended_abroad():
+    post, mrn = truck("planned")
+    yard = post.enrol("kz/yard/elevator", "terminal", steps=["weigh_in", "load", "seal"])
+    post.do("load", yard, mrn, {"containers": [], "mass_g": 45 * T, "tare_g": 15 * T})
+    post._steps[mrn].pop(0)
+    post.on(mrn, "discharged")
+
+    post.do("read", yard, mrn, {"seals": [{"id": post.movement(mrn).seals[0].id, "state": "missing"}]})
+
+    assert verdict(post, mrn) == "yes"
+
+
 @pytest.mark.parametrize(("event", "expected"), [("load", "yes"), ("read", "no")])
 def test_another_loading_that_is_confirmed_before_the_start_is_cured(event, expected):
     post, mrn = truck("planned")

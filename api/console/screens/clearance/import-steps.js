@@ -79,7 +79,7 @@ export function refusing(declared, mrns, reasonFields) {
   if (isCancelled(declared)) return naming(declared, withTrucks(declared, mrns));
   const cancellation = step("cancel_import", { number, ...reasonFields, ...(mrns && { refused: mrns.length > 0 }) });
   if (!mrns?.length) return [cancellation];
-  // The trucks are named first, so that the other trucks of a lot are never in doubt.
+  // The trucks are named first, so that the refusal never stands against the whole lot.
   return [...declaring(declared), ...naming(declared, mrns), cancellation];
 }
 

@@ -48,7 +48,7 @@ class DeclarationObjections(Model):
 
 _EXAMPLE = {
     "objections": 1,
-    "open": [{"kind": "document", "mrn": None, "reason_code": None, "text": "a document was stopped, or had findings"}],
+    "open": [{"kind": "earlier_return", "mrn": None, "reason_code": None, "text": "an earlier movement was given up"}],
     "waiting": [EXAMPLE_MRN],
     "handover": EXAMPLE_MRN,
 }
