@@ -48,6 +48,7 @@ from comity._contracts.registry.rules.keys import MAX_KEY_LIFE_MS
 from comity._contracts.registry.terminal_steps import STEPS
 from comity._ledger.algorithms import EDDSA, ES256, PublicKey
 from comity._ledger.errors import LedgerError
+from comity._ledger.parsing.text import UnparsableInput
 
 if TYPE_CHECKING:
     from comity._api.documents.formats.tabular.grid import Cell
@@ -172,10 +173,23 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
         listed.problems.setdefault("post", Message("enrol_list.post_not_of_terminal"))
     if "steps" in payload and TERMINAL not in payload["roles"]:
         listed.problems.setdefault("steps", Message("outcome.steps_not_of_terminal"))
+    listed.problems |= _destroyed_cells(cells)
+    return listed
+
+
+def _destroyed_cells(cells: Mapping[str, Cell]) -> dict[str, Message]:
+    from comity._api.documents.formats.tabular.identifiers import read_identifier
+
+    problems = {}
     for name, cell in cells.items():
         if cell.is_broken:
-            listed.problems[name] = Message("enrol_list.formula", text=f"{cell.text!r:.40}")
-    return listed
+            problems[name] = Message("enrol_list.formula", text=f"{cell.text!r:.40}")
+        elif name in ("id", "post", "description"):
+            try:
+                read_identifier(cell)
+            except UnparsableInput as error:
+                problems[name] = message_of(error.message)
+    return problems
 
 
 def _choices(text: str, choices: Sequence[str], message_prefix: str) -> list[str]:

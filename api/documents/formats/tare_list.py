@@ -31,16 +31,18 @@ from typing import Any
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import ListReader, ListRow, bare_text
+from comity._api.documents.formats.tabular.identifiers import read_identifier
 from comity._api.documents.formats.tabular.mapping import ColumnMapping
 from comity._api.documents.formats.tabular.numbers import is_placeholder, possible_numbers, split_number
 from comity._api.documents.formats.tabular.units import Names
 from comity._api.documents.formats.tabular.vocabulary import KILOGRAMS, as_mass_unit, mass_units_in
-from comity._api.messages import Message
+from comity._api.messages import Message, message_of
 from comity._contracts.equipment.record import is_container
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
 from comity._contracts.payloads import SCHEMAS
 from comity._ledger.parsing.codes import LOOK_ALIKES, normalise_code
+from comity._ledger.parsing.text import UnparsableInput
 
 _HEADINGS = {
     "plate": (
@@ -194,8 +196,20 @@ def _listed(row: ListRow, names: Names) -> ListedTare:
     if is_struck or row.number in row.sheet.hidden_rows:
         listed.problem = Message("tare_list.hidden")
     else:
-        listed.problem = _read_plate(listed, texts.get("country", ""), names) or _read_particulars(listed, row, texts)
+        listed.problem = (
+            _read_identifiers(row, texts)
+            or _read_plate(listed, texts.get("country", ""), names)
+            or _read_particulars(listed, row, texts)
+        )
     return listed
+
+
+def _read_identifiers(row: ListRow, texts: dict[str, str]) -> Message | None:
+    try:
+        texts |= {name: read_identifier(row.cells[name]) for name in ("plate", "tag") if name in texts}
+    except UnparsableInput as error:
+        return message_of(error.message)
+    return None
 
 
 def _read_plate(listed: ListedTare, country: str, names: Names) -> Message | None:

@@ -66,9 +66,9 @@ def _missing_codes(table: Table, mapping: ColumnMapping) -> Iterator[str]:
     for row in propose_rows(table):
         line = Line(row, table)
         name, specification = line.text("description"), line.text("specification")
-        key, by_name = (product_key(each, specification) for each in (line.text("article") or name, name))
+        key, by_name = (product_key(each, specification) for each in (line.article or name, name))
         known = lookup_key(key) in seen or lookup_key(by_name) in mapping.codes
         if row.role is Role.ITEM and "tariff_code" not in row.cells and key and not known:
             seen.add(lookup_key(key))
-            comment = f"  # {quoted(line.text('description')[:60])}" if line.text("article") else ""
+            comment = f"  # {quoted(line.text('description')[:60])}" if line.article else ""
             yield f'{quoted(key)} = ""{comment}'

@@ -17,10 +17,13 @@ from comity._api.documents.formats.model import INVOICE, Declaration, Document, 
 from comity._api.documents.formats.questions import Interpretation
 from comity._api.documents.formats.tabular.grid import Cell, Sheet, column_number
 from comity._api.documents.formats.tabular.headings import HeaderValue, Table
+from comity._api.documents.formats.tabular.identifiers import read_identifier, shown_text
 from comity._api.documents.formats.tabular.mapping import NOT_READ, digest, name_key
 from comity._api.documents.formats.tabular.units import Names
-from comity._api.messages import Message, located
+from comity._api.messages import Message, located, message_of
 from comity._contracts.kernel.identifiers import IdentifierError, parse_container
+from comity._ledger.parsing.codes import is_spreadsheet_number
+from comity._ledger.parsing.text import UnparsableInput
 
 NUMBER, DATE, CONSIGNOR, CONSIGNEE = "invoice.number", "invoice.date", "consignor.name", "consignee.name"
 FIELD_NAMES = {
@@ -33,6 +36,7 @@ FIELD_NAMES = {
     "incoterm": Message("sheet.is_terms"),
     "items[*].origin": Message("sheet.is_origin"),
 }
+_IDENTIFIERS = {NUMBER: "documents", "vehicles": "vehicles"}  # and the declaration's fields that they go into
 # For each cell of a layout: its field, and the labels that propose it. The last counts only without the others.
 CELLS = {
     "invoice_number": (NUMBER, ("number",), "bare_number"),
@@ -64,10 +68,10 @@ BOX_NUMBER = re.compile(r"^[(（]?\d{1,2}[a-z]?[.)）、] ?(?=[^\W\d])")  # as i
 # Forms also write `7 Invoice date` and `1.2 Invoice date`, but a name or a plate can begin in the same way.
 _POSSIBLE_BOX_NUMBER = re.compile(r"^[(（]?\d{1,2}(?:\.\d{1,2})*[a-z]?(?:[.)）、] ?| |(?=[\u3400-\u9fff]))(?=[^\W\d])")
 _STARTS_AS_NUMBER = re.compile(r"[№# ]*(?:[A-ZА-Я]{1,5} (?:- )?)?(?=\w)[\w/.-]*\d")
+# The comma of `2,6652E+19` ends nothing.
 _AFTER_NUMBER = re.compile(
-    r"[,;，；]| \(?(?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期| (?:[^\W\d]{4,} )?[^\W\d]{2,}[:：]|$"
+    r",(?!\d+[Ee]\+\d)|[;，；]| \(?(?:[a-zа-я]{2}|(?i:от|dated?|dd)\b)|日期| (?:[^\W\d]{4,} )?[^\W\d]{2,}[:：]|$"
 )
-_SERIAL_FORMAT = re.compile(r'(?:"([^"]*)")?(0+)(?:"([^"]*)")?')  # `"FV/"0000` shows 77 as FV/0077
 _LOOSE_NUMBER = re.compile(rf"(?i){_INVOICE}\D{{0,30}}[№#] ?\S{{0,20}}\d")
 _NO_VALUE = re.compile(r"^[A-Z]{2}\d\d[A-Z\d]{14,}$|^\d{20}$|[:：]")  # an account, or another label
 _TITLE = re.compile(r"(?i)(\W*(commercial|proforma|коммерческий|商业|形式|invoice|инвойс|发票))+\W*")
@@ -266,9 +270,7 @@ def _label_of(sheet: Sheet, cell: Cell, name: str) -> str:
 def _value_in(cell: Cell, name: str) -> str:
     """Return the invoice number or the party in a cell, without its label and what follows it."""
     field, labels, weak = CELLS[name]
-    text = "" if cell.is_broken else cell.text[:_LONGEST_CELL]
-    if field == NUMBER and text.isdigit() and (shown := _SERIAL_FORMAT.fullmatch(cell.number_format)):
-        text = f"{shown[1] or ''}{text.zfill(len(shown[2]))}{shown[3] or ''}"
+    text = "" if cell.is_broken else (shown_text(cell) if field == NUMBER else cell.text)[:_LONGEST_CELL]
     found = _labels(text)
     if own := [each for label in (*labels, weak) for each in found if _name_of(each) == label]:
         text = text[own[0].end() : next((each.start() for each in found if each.start() > own[0].start()), None)]
@@ -309,7 +311,8 @@ def read_header(table: Table) -> list[HeaderValue]:
             dates = [(rest, values[-1].cell)] if _date(rest) else first.get("date", [])
             found += (HeaderValue(DATE, _date(text), cell) for text, cell in dates)
     for text, cell in first.get("vehicles", ()):
-        plates = (_MAKE.sub("", each.strip()) for each in re.split(r"[/,;+，、]", text))
+        parts = [text] if is_spreadsheet_number(text) else re.split(r"[/,;+，、]", text)
+        plates = (_MAKE.sub("", each.strip()) for each in parts)
         found += (HeaderValue("vehicles", each, cell) for each in plates if _is_plate(each))
     found += (HeaderValue("items[*].origin", text, cell) for text, cell in first.get("origin", ()))
     found += _terms([cell for row in (*above, *below) for cell in sheet.rows[row].values()])
@@ -401,6 +404,12 @@ def apply_header(header: list[HeaderValue], declaration: Declaration, names: Nam
     taken = []
     for each in header:
         to = each.field
+        if to in _IDENTIFIERS:
+            try:
+                read_identifier(each.cell, each.text)
+            except UnparsableInput as error:
+                each.cell.value.fault(_IDENTIFIERS[to], message_of(error.message))
+                continue
         if to == NUMBER:
             to = f"documents[{len(declaration.documents)}].number"
             declaration.documents.append(Document(INVOICE, each.text))

@@ -16,6 +16,7 @@ from comity._api.documents.formats.tabular import vocabulary as words
 from comity._api.documents.formats.tabular.grid import Cell, Kind
 from comity._api.documents.formats.tabular.header import read_header
 from comity._api.documents.formats.tabular.headings import Table
+from comity._api.documents.formats.tabular.identifiers import read_identifier
 from comity._api.documents.formats.tabular.layout import Role
 from comity._api.documents.formats.tabular.mapping import MASSES, NOT_READ, SUMMED, lookup_key
 from comity._api.documents.formats.tabular.notes import Notes
@@ -77,6 +78,16 @@ class Line:
     def text(self, name: str) -> str:
         text = "; ".join(dict.fromkeys(cell.text for cell in self.row.cells.get(name, ())))
         return " ".join((text, *(row.own[name].text for row in self.row.continued if name in row.own))).strip()
+
+    @property
+    def article(self) -> str:
+        """The article, unless a spreadsheet has destroyed it: different products would then seem to be one."""
+        try:
+            for cell in self.row.cells.get("article", ()):
+                read_identifier(cell)
+        except UnparsableInput:
+            return ""
+        return self.text("article")
 
     def place(self, name: str) -> str:
         """Name the cell of this column, or that of the description if the table has no such column."""
@@ -175,6 +186,8 @@ class TableReader:
         self._check_width(row)
         if row.number in self._table.sheet.hidden_rows:
             self._warn(line.place("description"), Message("sheet.hidden_row"))
+        if line.text("article") and not line.article:
+            self._warn(line.place("article"), Message("sheet.article_left_out"))
         readers = {"tariff_code": self._code, "origin": self._country} | dict.fromkeys(SUMMED, self._figure)
         for name, target in FIELDS.items():
             cell, to = row.cell(name), f"{item}.{target}"
@@ -233,6 +246,8 @@ class TableReader:
     def _text(self, line: Line, name: str, to: str) -> str:
         for cell in (*line.row.cells[name], *(row.own[name] for row in line.row.continued if name in row.own)):
             require_value(cell)
+            if cell.kind is not Kind.DATE:  # which a specification may well be
+                read_identifier(cell)
             cell.value.take(to)
         return line.text(name)
 

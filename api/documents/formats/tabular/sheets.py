@@ -91,7 +91,7 @@ def _article(line: Line) -> str:
     heading = " ".join(map(line.table.heading, line.table.columns.get("line_number", ())))
     number = line.text("line_number")
     is_article = "item" in heading.casefold() and number[:1].isalpha()
-    return line.text("article") or (number if is_article else "")
+    return line.article or (number if is_article else "")
 
 
 def _item(line: Line) -> Item:

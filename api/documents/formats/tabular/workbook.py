@@ -29,6 +29,7 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.model import plain
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular.grid import Kind, Sheet
+from comity._api.documents.formats.tabular.identifiers import EXCEL_DIGITS
 from comity._api.documents.formats.tabular.mapping import lookup_key
 from comity._api.messages import Message
 
@@ -46,7 +47,6 @@ _TRIM = Message("sheet.trim")
 _CHINESE_DATE_FORMATS = frozenset((*range(27, 37), *range(50, 59)))
 _MERGED_TAG = f"{{{SHEET_MAIN_NS}}}mergeCell"
 _RUN_TAG, _TEXT_TAG = f"{{{SHEET_MAIN_NS}}}r", f"{{{SHEET_MAIN_NS}}}t"
-_EXCEL_DIGITS = 15
 _SURROGATE = re.compile("[\ud800-\udfff]")
 
 
@@ -243,7 +243,7 @@ def _fill(sheet: Sheet, parser: Any, formats: dict[int, str], struck: set[int]) 
 def cell_text(data_type: str, value: Any) -> tuple[Kind, str]:
     if data_type == "n":
         # Excel shows 15 digits. The rest is the noise of binary fractions: 557.1030649999999.
-        return Kind.NUMBER, plain(Decimal(f"{value:.{_EXCEL_DIGITS}g}"))
+        return Kind.NUMBER, plain(Decimal(f"{value:.{EXCEL_DIGITS}g}"))
     if data_type == "d":
         return Kind.DATE, str(value).removesuffix(" 00:00:00")
     text = _SURROGATE.sub("\ufffd", unescape(str(value)))

@@ -48,7 +48,7 @@ def test_every_column_of_the_consoles_template_is_read(headings):
         ("新G1234,8200,", "not_chinese"),
         *((f"新G12345,{tare},", "bad_tare_g") for tare in ("8.2", "", "-8200", "8200 pcs", "(8200)")),
         *((f"新G12345,{tare},", "unusual_tare") for tare in (840, 84000)),
-        ("新G12345,8200,1.2E+23", "bad_tag"),
+        ("新G12345,8200,E28+0", "bad_tag"),
         ("新G12345,8200,\nCN/新g-12345,9200,", "repeated"),
         ("新G12345,8200,E280\n新G12346,8200,E280", "repeated"),
     ],
