@@ -9,21 +9,13 @@ const CERTIFICATE_TAG = "comity.crossing.v";
 export const CITATION_KIND = "crossing certificate";
 export const ONWARD_SUFFIXES = ".crossing,.openings,.disclosure,.goods,.json";
 
-/** @type {WeakMap<File, File[]>} */
-const companions = new WeakMap();
-
 const encoded = async (file) => toBase64(new Uint8Array(await file.arrayBuffer()));
 
-/** Return the file to import. Several go together only if exactly one of them is a certificate. */
-export async function fileToImport(files) {
-  if (files.length === 1) return files[0];
+/** Return the only certificate among several files. */
+export async function certificateAmong(files) {
   const starts = await Promise.all(files.map((file) => file.slice(0, 24).text()));
   const [certificate, ...more] = files.filter((_, at) => starts[at].includes(CERTIFICATE_TAG));
   if (!certificate || more.length) throw new GatewayError("bad_document", t("citation.one_file"));
-  companions.set(
-    certificate,
-    files.filter((each) => each !== certificate),
-  );
   return certificate;
 }
 
@@ -39,10 +31,8 @@ async function subjectOf(files) {
   return "";
 }
 
-/** Return the body and the media type of the request that imports a file. */
-export async function importBody(file) {
-  const others = companions.get(file);
-  if (!others) return { body: file, type: "application/octet-stream" };
+/** Return the body and the media type of the request that imports a certificate with the files that open it. */
+export async function onwardBody(file, others) {
   const [certificate, ...opened_by] = await Promise.all([file, ...others].map(encoded));
   return { body: JSON.stringify({ certificate, opened_by, previous_ucr: await subjectOf(others) }), type: MEDIA_TYPE };
 }

@@ -116,6 +116,40 @@ function headOf(values) {
   return gross_mass_g === undefined || gross_mass_g === sum ? head : { ...head, gross_mass_g };
 }
 
+const goodsOf = ({ goods, value, net_mass_g, packages }) => ({ goods, value, net_mass_g, packages });
+
+/** Return the members of the head that differ from those with which the form started, and the documents it lacked. */
+function typedHead(values, initial) {
+  const { documents = [], ...head } = headOf(values);
+  const isNew = (document) => !initial.content.documents?.some((each) => isSame(each, document));
+  const members = Object.entries(head).filter(([name, value]) => !isSame(value, initial.content[name]));
+  return { ...Object.fromEntries(members), documents: documents.filter(isNew) };
+}
+
+/**
+ * Return what the user had entered in `before` and a file has replaced in `after`. Each has the `name` of its field,
+ * and its `text` if it is one.
+ */
+export function replacedEntries(before, after, initial) {
+  const { documents, ...head } = typedHead(withoutFile(before), initial);
+  const kept = after.content.documents ?? [];
+  const isMissing = (document) => !kept.some((each) => documentKey(each) === documentKey(document));
+  const files = before.content.documents?.map(({ file }) => file) ?? [];
+  const goods = goodsOf(before.content);
+  const hasOwnGoods =
+    !isEmpty(pruned(goods)) && ![before.fromFile?.goods, goodsOf(initial.content)].some((each) => isSame(each, goods));
+  return [
+    ...Object.entries(head)
+      .filter(([name, value]) => !isEmpty(pruned(value)) && !isSame(value, after.content[name]))
+      .map(([name, value]) => ({ name, text: typeof value === "string" ? value : "" })),
+    ...documents.filter(isMissing).map(({ number }) => ({ name: "documents", text: number })),
+    ...files
+      .filter((file) => file && !kept.some((each) => each.file === file))
+      .map((file) => ({ name: "documents", text: file.name })),
+    ...(hasOwnGoods && !isSame(goods, goodsOf(after.content)) ? [{ name: "goods", text: "" }] : []),
+  ];
+}
+
 /** Remove what a file has filled in, and keep what was typed. If it is only read again, attached documents stay. */
 export function withoutFile(values, isReadAgain = false) {
   if (!values.fromFile) return values;
@@ -129,6 +163,7 @@ export function withoutFile(values, isReadAgain = false) {
     fromFile: { before: {}, read: {}, documents },
     sealsAll: mustSealTexts(values),
     original: undefined,
+    lists: undefined,
     summed: undefined,
     cleared: undefined,
     remarks: [],
@@ -149,7 +184,7 @@ export function copyOf({ attachments: _attachments, original: _original, ...cont
  * Take an import report into the form's values. A cell that could not be read appears in its field as it was typed, so
  * that it is corrected there. `dropped` has the problems with values that the form does not show.
  */
-export function imported(values, report, file, keepsSubject) {
+export function imported(values, { report, file, lists }, initial) {
   const content = structuredClone({ containers: [], ...report.payload.content });
   content.goods ??= [{}];
   for (const at of report.uninvoiced_items ?? []) if (content.goods[at]) content.goods[at]["#uninvoiced"] = true;
@@ -168,22 +203,25 @@ export function imported(values, report, file, keepsSubject) {
         message: { code: problem.code, params: problem.params },
       });
   }
-  // A goods list completes what was typed; a whole declaration replaces it. Attached files stay in any case.
+  // A goods list completes the form. A whole declaration replaces all but what was typed, and the attached files.
+  const isList = report.format === "tabular";
   const head = headOf(values);
-  const containers = content.containers.length ? content.containers : head.containers;
+  const base = isList ? head : { ...typedHead(values, initial), attachments: head.attachments };
+  const containers = content.containers.length ? content.containers : (base.containers ?? []);
   const hasInvoice = content.documents?.some(({ kind }) => kind === "invoice");
-  const typed = head.documents?.filter(({ kind, sha256, file }) => !hasInvoice || kind !== "invoice" || sha256 || file);
-  const numbers = new Set(typed?.map(documentKey));
-  const read = content.documents?.filter((each) => !numbers.has(documentKey(each))) ?? [];
-  const documents =
-    read.length || typed ? [...(typed ?? []).map(({ items: _items, ...document }) => document), ...read] : undefined;
-  const merged =
-    report.format === "tabular"
-      ? { ...head, ...content, documents, containers }
-      : { ...content, attachments: head.attachments };
+  const isSameDocument = (one) => (other) => documentKey(one) === documentKey(other);
+  const completed = ({ items: _items, ...typed }) =>
+    isList ? typed : { ...content.documents?.find(isSameDocument(typed)), ...typed };
+  const typed = (base.documents ?? [])
+    .filter(({ kind, sha256, file }) => !hasInvoice || kind !== "invoice" || sha256 || file)
+    .map(completed);
+  const read = content.documents?.filter((each) => !typed.some(isSameDocument(each))) ?? [];
+  const documents = typed.length || read.length ? [...typed, ...read] : undefined;
+  const merged = { ...base, ...content, documents, containers, attachments: head.attachments };
   // A sheet that names no invoice has no reference of its own, unless it may have been lodged before.
   const mayBeLodged = report.warning_messages?.some(({ code }) => /^import\.(already|possibly)_lodged$/.test(code));
-  const hasSubject = !keepsSubject && (report.format !== "tabular" || hasInvoice || mayBeLodged);
+  const hasSubject =
+    [undefined, values.proposedSubject].includes(values.subject) && (!isList || hasInvoice || mayBeLodged);
   const subject = (hasSubject && report.subject) || values.subject;
   return {
     ...values,
@@ -191,14 +229,22 @@ export function imported(values, report, file, keepsSubject) {
     content: merged,
     currency: currencyOf(merged),
     original: file,
+    lists,
     // The file can be detached, but its descriptions must still be sealed.
     sealsAll: report.seal_all || mustSealTexts(values),
     fromFile: {
-      before: { subject: values.subject, content: head },
+      before: {
+        subject: values.subject,
+        content: { ...head, documents: head.documents?.map((each) => typed.find(isSameDocument(each)) ?? each) },
+      },
       read: { subject, content: { ...headOf({ content: merged }), gross_mass_g: merged.gross_mass_g } },
-      documents: content.documents?.map(documentKey) ?? [],
+      // A document that was typed before the file came also outlasts it.
+      documents: (content.documents ?? [])
+        .filter((each) => read.includes(each) || values.fromFile?.documents.includes(documentKey(each)))
+        .map(documentKey),
+      goods: goodsOf(merged),
     },
-    cleared: report.format === "tabular" ? values.cleared : undefined,
+    cleared: isList ? values.cleared : undefined,
     remarks: [
       ...dropped,
       ...report.warnings.map((english, at) => ({ english, message: report.warning_messages?.[at] })),

@@ -3,7 +3,7 @@
 import { countryOptions } from "../../core/countries.js";
 import { useData } from "../../core/data.js";
 import { mass, ownCountry } from "../../core/format.js";
-import { authorities, countryOf, get, query } from "../../core/gateway.js";
+import { authorities, countryOf } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
@@ -11,7 +11,6 @@ import {
   Button,
   Card,
   CheckboxField,
-  DropZone,
   documentKindName,
   FileField,
   FormError,
@@ -27,106 +26,36 @@ import {
   SelectField,
   SignForm,
   TextField,
-  useAction,
   useForm,
 } from "../../ui/index.js";
 import { useLayoutEffect, useMemo, useRef, useState } from "../../vendor/hooks.js";
 import { invoiceConcern, sumOf, sumsText, valueSums } from "../clearance/figures.js";
-import { ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { unavailableText } from "../records/decision.js";
 import { cachedView } from "../records/profiles.js";
 import { ReasonField, reasonValues } from "../records/reason-field.js";
-import { UnreadableFile } from "../records/unreadable.js";
 import {
   copyOf,
   currencyOf,
   DEFAULT_CURRENCY,
   DOCUMENT_KINDS,
   followingTotals,
-  imported,
   mustSealTexts,
   newReference,
   withCurrency,
-  withoutFile,
   withPrices,
 } from "./content.js";
 import { Party, Terms } from "./details.js";
 import { backTo } from "./files.js";
+import { FromFile } from "./from-file.js";
 import { GoodsEditor } from "./goods.js";
 import { COLUMNS, rememberedGoods } from "./items.js";
-import { forgetLayouts, readWithSaved, saveLayouts } from "./layouts.js";
 import { loadDeclarations } from "./list.js";
-import { mainFile, requestBody } from "./lists.js";
-import { contentAids, DeclarationReview, Remarks } from "./review.js";
-import {
-  AMEND,
-  CONTROL_RESULT,
-  CORRECT,
-  checkFile,
-  LODGE,
-  presentContent,
-  SLOW_MS,
-  sealedStatement,
-} from "./sealing.js";
-import { FileReading } from "./sheet.js";
+import { contentAids, DeclarationReview } from "./review.js";
+import { AMEND, CONTROL_RESULT, CORRECT, checkFile, LODGE, presentContent, sealedStatement } from "./sealing.js";
 
 const UCR_PATTERN = "^[A-Z0-9/-]{1,35}$";
 export const CONTAINER_PATTERN = "^[A-Z]{3}[UJZR][0-9]{7}$";
 export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
-
-function FromFile({ form, kind }) {
-  const [reading, setReading] = useState(/** @type {any} */ (null));
-  // An encoding holds for the files that were dropped together, and never for the next ones.
-  const dropped = useRef({ files: /** @type {File[]} */ ([]), encoding: "" });
-  const { run, busy, error } = useAction(async (/** @type {File | File[]} */ chosen, /** @type {any} */ given) => {
-    const file = Array.isArray(chosen) ? await mainFile(chosen) : chosen;
-    const encoding = dropped.current.files.includes(file) ? dropped.current.encoding : (reading?.encoding ?? "");
-    const { home, partner, content } = withoutFile(form.values);
-    // A sheet names no countries, and the gateway needs them to find an earlier lodging of it.
-    const route = { "fields.dispatch_country": content.origin, "fields.destination_country": content.destination };
-    const options = { method: "POST", ...(await requestBody(file)), timeout_ms: SLOW_MS };
-    const read = (answers) => {
-      const answer = Object.entries({ ...route, ...answers }).flatMap(([key, text]) =>
-        text ? [`${key}=${text}`] : [],
-      );
-      return get(query("v1/import", { home, partner, answer, encoding }), options);
-    };
-    const found = given
-      ? { ...reading, report: await read({ ...reading.saved, ...given }) }
-      : await readWithSaved(read);
-    const { report } = found;
-    const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
-    if (given && !isOpen) saveLayouts(found);
-    setReading({ ...found, file, encoding, given: given ?? {}, isOpen });
-    // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
-    const typed = withoutFile(form.values, file === reading?.file);
-    form.replace(isOpen ? typed : imported(typed, report, file, kind !== LODGE));
-    // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
-    if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))
-      setTimeout(() => form.validate());
-  });
-  const take = (files, encoding) => {
-    dropped.current = { files, encoding };
-    run(files, undefined);
-  };
-  const answer = (more) => run(reading.file, { ...reading.given, confirm: "", ...more });
-  const reset = () => {
-    forgetLayouts(reading);
-    run(reading.file, undefined);
-  };
-  const { original } = form.values;
-  const isFilled = Boolean(original || reading) || kind !== LODGE;
-  const forget = () => form.replace({ ...form.values, original: undefined });
-  return html`
-    <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && take(files, "")}>
-      <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
-    <//>
-    <${UnreadableFile} error=${error} onEncoding=${(encoding) => take(dropped.current.files, encoding)} />
-    ${original && html`<${Notice} tone="success" title=${t("lodge.imported", { name: original.name })} action=${html`<${Button} small onClick=${forget}>${t("lodge.detach")}<//>`}>${t("lodge.imported.about")}<//>`}
-    ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
-    <${Remarks} remarks=${form.values.remarks} />
-  `;
-}
 
 function Consignment({ form, kind, field, carriers, children }) {
   const countries = countryOptions();
@@ -294,7 +223,7 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
       <${SignForm} form=${form} kind=${kind} build=${build} done=${done} onSigned=${signed}
         cancel=${before ? href("declaration", initial.subject) : href("declarations")} aids=${contentAids}
         review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
-        <${FromFile} form=${form} kind=${kind} />
+        <${FromFile} form=${form} kind=${kind} initial=${initial} />
         <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form)}<//>
         <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${goodsForm} refusal=${refusal} remembered=${remembered} /><//>
         <${Totals} form=${form} field=${field} />
@@ -310,8 +239,11 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
 function newValues({ authority: home }, content, carrier) {
   const partner = authorities().find(({ name }) => name !== home)?.name ?? "";
   const start = content ?? { origin: countryOf(home), destination: countryOf(partner), goods: [{}], containers: [] };
+  const subject = newReference(ownCountry());
   return {
-    subject: newReference(ownCountry()),
+    subject,
+    // A file's own reference replaces this one, but none that was typed.
+    proposedSubject: subject,
     home,
     partner,
     carrier: carrier || undefined,

@@ -1,29 +1,30 @@
-// An invoice that is dropped together with its packing list, or a declaration with its goods lists.
+// The files that are dropped together: an invoice with its packing list, a declaration with its goods lists, or a
+// crossing certificate with the files that open it.
 
 import { toBase64 } from "../../../verify/notes.js";
-import { fileToImport, importBody } from "../journeys/onward.js";
+import { certificateAmong, onwardBody } from "../journeys/onward.js";
 
 const MEDIA_TYPE = "application/vnd.comity.lists+json";
 const isSheet = ({ name }) => /\.(xlsx?|ods|csv|tsv|txt)$/i.test(name);
 
-/** @type {WeakMap<File, File[]>} */
-const lists = new WeakMap();
+/** @typedef {{ file: File, lists: File[], openedBy: File[] }} Dropped The lists are attached with the file. */
 
-/** Return the lists that were dropped with a file. They are attached with it. */
-export const listsOf = (file) => lists.get(file) ?? [];
-
-/** Return the file that the others go with. */
-export async function mainFile(files) {
+/** @returns {Promise<Dropped>} */
+export async function sortDropped(files) {
   const [first, ...others] = files.toSorted((a, b) => Number(isSheet(a)) - Number(isSheet(b)));
-  if (!others.length || !others.every(isSheet)) return fileToImport(files);
-  lists.set(first, others);
-  return first;
+  if (others.every(isSheet)) return { file: first, lists: others, openedBy: [] };
+  const file = await certificateAmong(files);
+  return { file, lists: [], openedBy: files.filter((each) => each !== file) };
 }
 
-/** Return the body and the media type of the request that imports a file with whatever goes with it. */
-export async function requestBody(main) {
-  if (!lists.has(main)) return importBody(main);
+/**
+ * Return the body and the media type of the request that imports the files.
+ * @param {Dropped} dropped
+ */
+export async function requestBody({ file: main, lists, openedBy }) {
+  if (openedBy.length) return onwardBody(main, openedBy);
+  if (!lists.length) return { body: main, type: "application/octet-stream" };
   const encoded = async (each) => toBase64(new Uint8Array(await each.arrayBuffer()));
-  const [file, ...goods] = await Promise.all([main, ...listsOf(main)].map(encoded));
+  const [file, ...goods] = await Promise.all([main, ...lists].map(encoded));
   return { body: JSON.stringify({ file, goods }), type: MEDIA_TYPE };
 }

@@ -7,7 +7,6 @@ import { keepOpenings } from "../../core/openings.js";
 import { requireVersions } from "../../core/required-versions.js";
 import { FormError, messageText } from "../../ui/index.js";
 import { contentOf } from "./content.js";
-import { listsOf } from "./lists.js";
 
 export const LODGE = "declaration.lodge";
 export const AMEND = "declaration.request_amendment";
@@ -39,7 +38,7 @@ export async function sealFile(subject, file) {
 }
 
 /** Upload the files. Return the content with their hashes, and the file behind each hash. */
-async function withFiles(content, { subject, original, content: { documents = [] } }) {
+async function withFiles(content, { subject, original, lists = [], content: { documents = [] } }) {
   const result = structuredClone(content);
   const files = [];
   const attach = async (file) => {
@@ -51,7 +50,7 @@ async function withFiles(content, { subject, original, content: { documents = []
   for (const [at, { file }] of documents.entries()) {
     if (file) result.documents[at].sha256 = { hex: (await attach(file)).sha256 };
   }
-  for (const list of listsOf(original)) await attach(list);
+  for (const list of lists) await attach(list);
   if (original)
     result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
   return { open: result, files };

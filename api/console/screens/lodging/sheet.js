@@ -6,7 +6,6 @@ import { Button, Card, html, messageSentence, Notice } from "../../ui/index.js";
 import { quantityText } from "../../ui/payload.js";
 import { useLayoutEffect, useRef } from "../../vendor/hooks.js";
 import { fileOf, SheetGrid } from "./grid.js";
-import { listsOf } from "./lists.js";
 
 const CONFIRM = "sheet.confirm";
 const NO_UNIT = "sheet.no_unit"; // the grid has a chooser for it
@@ -86,7 +85,7 @@ function Confirmation({ report: { questions, sheets }, answer }) {
 }
 
 /** `answer` adds answers and reads the file again; `reset` reads it without any. */
-export function FileReading({ reading: { file, report, saved, given, isOpen }, answer, reset, busy }) {
+export function FileReading({ reading: { file, lists, report, saved, given, isOpen }, answer, reset, busy }) {
   const { sheets, totals } = report;
   // A control loses the focus while it is disabled.
   const focused = useRef(/** @type {any} */ (null));
@@ -110,7 +109,7 @@ export function FileReading({ reading: { file, report, saved, given, isOpen }, a
     );
   const isRemembered = Object.keys(saved).length > 0;
   const forget = html`<${Button} small id="forget-answers" disabled=${busy} onClick=${reset}>${t("lodge.sheet.forget")}<//>`;
-  const files = [...(report.format === "tabular" ? [file] : []), ...listsOf(file)];
+  const files = [...(report.format === "tabular" ? [file] : []), ...lists];
   const grid = (sheet) => {
     const name = files[Number(fileOf(sheet).replace(/\D/g, "") || 1) - 1]?.name;
     return html`<${SheetGrid} key="${name} ${sheet.prefix}" sheet=${sheet} sheets=${sheets} name=${name} given=${given} isOpen=${isOpen} answer=${change} />`;

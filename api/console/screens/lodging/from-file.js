@@ -1,0 +1,88 @@
+// Fills in a declaration's form from the files that are dropped on it.
+
+import { get, query } from "../../core/gateway.js";
+import { pair, t } from "../../core/i18n.js";
+import { Button, DropZone, html, Notice, plainLabel, useAction } from "../../ui/index.js";
+import { useRef, useState } from "../../vendor/hooks.js";
+import { ONWARD_SUFFIXES } from "../journeys/onward.js";
+import { UnreadableFile } from "../records/unreadable.js";
+import { imported, replacedEntries, withoutFile } from "./content.js";
+import { forgetLayouts, readWithSaved, saveLayouts } from "./layouts.js";
+import { requestBody, sortDropped } from "./lists.js";
+import { Remarks } from "./review.js";
+import { LODGE, SLOW_MS } from "./sealing.js";
+import { FileReading } from "./sheet.js";
+
+function Attached({ form }) {
+  const { original, lists = [] } = form.values;
+  if (!original) return null;
+  const name = [original, ...lists].map((file) => file.name).join(", ");
+  const detach = () => form.replace({ ...form.values, original: undefined, lists: undefined });
+  const action = html`<${Button} small onClick=${detach}>${t("lodge.detach")}<//>`;
+  return html`<${Notice} tone="success" title=${t("lodge.imported", { name })} action=${action}>${t("lodge.imported.about")}<//>`;
+}
+
+function Replaced({ entries }) {
+  if (!entries?.length) return null;
+  const line = ({ name, text }) => html`<li>${text ? pair(plainLabel(name), text) : plainLabel(name)}</li>`;
+  return html`<${Notice} tone="warning" role="alert" title=${t("lodge.replaced")}><ul class="replaced">${entries.map(line)}</ul><//>`;
+}
+
+/** `initial` are the values with which the form started: whatever differs from them was entered by the user. */
+export function FromFile({ form, kind, initial }) {
+  const [reading, setReading] = useState(/** @type {any} */ (form.values.unconfirmed ?? null));
+  const lastDropped = useRef(/** @type {File[]} */ ([]));
+  const { run, busy, error } = useAction(async (/** @type {any} */ chosen, /** @type {any} */ given) => {
+    const { file, lists, openedBy } = chosen.files ? await sortDropped(chosen.files) : chosen;
+    // An encoding holds for the files that were dropped together, and never for the next ones.
+    const { encoding } = chosen;
+    const { home, partner, content } = withoutFile(form.values);
+    // A sheet names no countries, and the gateway needs them to find an earlier lodging of it.
+    const route = { "fields.dispatch_country": content.origin, "fields.destination_country": content.destination };
+    const options = { method: "POST", ...(await requestBody({ file, lists, openedBy })), timeout_ms: SLOW_MS };
+    const read = (answers) => {
+      const answer = Object.entries({ ...route, ...answers }).flatMap(([key, text]) =>
+        text ? [`${key}=${text}`] : [],
+      );
+      return get(query("v1/import", { home, partner, answer, encoding }), options);
+    };
+    const found = given
+      ? { ...reading, report: await read({ ...reading.saved, ...given }) }
+      : await readWithSaved(read);
+    const { report } = found;
+    const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
+    if (given && !isOpen) saveLayouts(found);
+    const next = { ...found, file, lists, openedBy, encoding, given: given ?? {}, isOpen };
+    setReading(next);
+    // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
+    const isReadAgain = file === reading?.file;
+    const typed = withoutFile(form.values, isReadAgain);
+    const values = isOpen ? typed : imported(typed, next, initial);
+    const entries = [...((isReadAgain && values.replaced) || []), ...replacedEntries(form.values, values, initial)];
+    const replaced = [...new Map(entries.map((each) => [JSON.stringify(each), each])).values()];
+    form.replace({ ...values, replaced, unconfirmed: isOpen ? next : undefined });
+    // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
+    if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))
+      setTimeout(() => form.validate());
+  });
+  const take = (files, encoding) => {
+    lastDropped.current = files;
+    run({ files, encoding }, undefined);
+  };
+  const answer = (more) => run(reading, { ...reading.given, confirm: "", ...more });
+  const reset = () => {
+    forgetLayouts(reading);
+    run(reading, undefined);
+  };
+  const isFilled = Boolean(form.values.original || reading) || kind !== LODGE;
+  return html`
+    <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && take(files, "")}>
+      <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
+    <//>
+    <${UnreadableFile} error=${error} onEncoding=${(encoding) => take(lastDropped.current, encoding)} />
+    <${Attached} form=${form} />
+    <${Replaced} entries=${form.values.replaced} />
+    ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
+    <${Remarks} remarks=${form.values.remarks} />
+  `;
+}

@@ -1,0 +1,111 @@
+"""What a declarant has typed or dropped is part of the draft. Nothing leaves it without a notice."""
+
+from playwright.sync_api import expect
+
+from tests.support.browser.console import settled, sign, upload
+from tests.support.harnesses.memory_post import AGRO
+from tests.support.paths import ROOT
+from tests.support.waiting import wait_until
+
+HEADER = "Seller: Urzhar Mills;;;\nBuyer: Tacheng Bakery;;;\nInvoice No: UM-1;;;\n"
+FILES = {
+    "invoice.csv": f"{HEADER}Goods;HS code;Qty (pcs);Amount (USD)\nSieve;960400;90;900\n".encode(),
+    "packing.csv": f"{HEADER}Goods;Qty (pcs);CTNS;G.W. (kg)\nSieve;90;9;186\n".encode(),
+}
+XML = (ROOT / "docs/examples/wheat.xml").read_bytes()
+IS_STORED = """async (name) => {
+  const { readAll } = await import("./core/store.js");
+  return (await readAll("drafts")).some((draft) => draft[name]);
+}"""
+
+
+def field(page, name):
+    return page.locator(f"[name='content.{name}']")
+
+
+def drop(page, files):
+    page.set_input_files("#import", [{"name": n, "mimeType": "text/plain", "buffer": b} for n, b in files.items()])
+    expect(page.locator("main")).to_contain_text(f"Filled in from {', '.join(files)}")
+
+
+def reload_once_stored(page, name):
+    wait_until(lambda: page.evaluate(IS_STORED, name))
+    page.reload()
+    settled(page)
+
+
+def add_certificate(page):
+    page.click("[data-add='content.documents']")
+    field(page, "documents.0.kind").select_option("phytosanitary certificate")
+    field(page, "documents.0.number").fill("PH-77")
+    upload(page, "[name='content.documents.0.file']", "health.pdf", b"%PDF-1.7 health")
+
+
+def signed_content(console, page):
+    sign(page)
+    return console.gateway.ask(f"declarations/{console.post.last_statement.sub}/content")["content"]
+
+
+def test_a_packing_list_is_still_attached_after_a_reload(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, FILES)
+
+    reload_once_stored(page, "original")
+
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
+    assert len(signed_content(console, page)["attachments"]) == 2
+
+
+def test_files_that_are_detached_go_together(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, FILES)
+
+    page.get_by_role("button", name="Do not attach").click()
+
+    assert "attachments" not in signed_content(console, page)
+
+
+def test_a_sheet_whose_layout_is_not_confirmed_yet_outlasts_a_reload(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    upload(page, "#import", "mill.csv", b"Seller: Dala Inc 12 Abai Road;;\nGoods;HS code;G.W. (kg)\nSieve;960400;9\n")
+
+    reload_once_stored(page, "unconfirmed")
+    page.click("#confirm-layout")
+
+    expect(field(page, "goods.0.description")).to_have_value("Sieve")
+
+
+def test_a_typed_reference_and_certificate_outlast_every_file(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    page.fill("[name=subject]", "KZ-TYPED-1")
+    add_certificate(page)
+
+    drop(page, FILES)
+    drop(page, {"wheat.xml": XML})
+
+    expect(page.locator(".replaced")).to_have_count(0)
+    certificate = signed_content(console, page)["documents"][0]
+    assert console.post.last_statement.sub == "KZ-TYPED-1"
+    assert certificate["number"] == "PH-77"
+    assert certificate["sha256"]
+
+
+def test_a_file_replaces_the_proposed_reference(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    proposed = page.input_value("[name=subject]")
+
+    drop(page, {"wheat.xml": XML})
+
+    expect(page.locator("[name=subject]")).not_to_have_value(proposed)
+
+
+def test_a_notice_names_the_entries_that_a_file_has_replaced(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, FILES)
+    field(page, "consignee").fill("Nur Bakery")
+    field(page, "goods.0.description").fill("Flour sieve")
+    upload(page, "[name='content.documents.0.file']", "scan.pdf", b"%PDF-1.7 invoice")
+
+    drop(page, {"wheat.xml": XML})
+
+    expect(page.locator(".replaced li")).to_have_text(["Consignee: Nur Bakery", "Documents: scan.pdf", "Goods"])
