@@ -4,6 +4,7 @@ import { DAY_MS, fromLocalIso, lastDays, utcOffsetMin } from "../core/format.js"
 import { html } from "../core/html.js";
 import { t } from "../core/i18n.js";
 import { setQuery } from "../core/router.js";
+import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 
 /**
  * @import { Content, ControlEvent } from "../core/html.js"
@@ -47,6 +48,54 @@ export const timesOf = ({ from, to }) => ({
 });
 
 /**
+ * A browser reports a date after each digit, so one that is typed counts only on Enter or on leaving its field.
+ * @param {{ period?: Period }} props
+ */
+function Days({ period }) {
+  const shown = { from: period?.from ?? "", to: period?.to ?? "" };
+  const [entered, setEntered] = useState(shown);
+  const [isRefused, setRefused] = useState(false);
+  const isTyping = useRef(false);
+  useLayoutEffect(() => {
+    setEntered(shown);
+    setRefused(false);
+  }, [shown.from, shown.to]);
+  /** @param {Period} days */
+  const apply = (days) => {
+    const isChanged = days.from !== shown.from || days.to !== shown.to;
+    const to = days.to || (period ? "" : lastDays(1).to);
+    const isValid = isDay(days.from) && isDay(to) && days.from <= to;
+    isTyping.current = false;
+    setRefused(isChanged && !isValid);
+    if (isChanged && isValid) setQuery({ from: days.from, to });
+  };
+  /** @param {"from" | "to"} name */
+  const input = (name) => {
+    /** @param {ControlEvent} event */
+    const withDay = ({ target }) => ({ ...entered, [name]: target.value });
+    /** @param {ControlEvent} event */
+    const change = (event) => {
+      setEntered(withDay(event));
+      if (!isTyping.current) apply(withDay(event));
+    };
+    /** @param {KeyboardEvent & ControlEvent} event */
+    const press = (event) => {
+      if (event.key === "Enter") apply(withDay(event));
+      else isTyping.current = true;
+    };
+    return html`
+      <input type="date" name=${name} aria-label=${t(`period.${name}`)} aria-invalid=${isRefused} value=${entered[name]}
+        onInput=${change} onKeyDown=${press} onPointerDown=${() => (isTyping.current = false)}
+        onBlur=${(/** @type {ControlEvent} */ event) => apply(withDay(event))} />
+    `;
+  };
+  return html`
+    <div class="period-days">${input("from")}<span aria-hidden="true">–</span>${input("to")}</div>
+    ${isRefused && html`<p class="field-error" role="alert">${t("period.not_applied")}</p>`}
+  `;
+}
+
+/**
  * Without a `period`, "all time" is chosen; `unlimited` offers that choice.
  * @param {{ period?: Period, unlimited?: boolean }} props
  */
@@ -55,18 +104,13 @@ export function PeriodPicker({ period, unlimited }) {
   const choice = (label, { from, to }) => html`
     <button type="button" aria-pressed=${period?.from === from && period?.to === to} onClick=${() => setQuery({ from, to })}>${label}</button>
   `;
-  /** @param {"from" | "to"} name */
-  const input = (name) => html`
-    <input type="date" name=${name} aria-label=${t(`period.${name}`)} value=${period?.[name] ?? ""}
-      onChange=${(/** @type {ControlEvent} */ { target }) => isDay(target.value) && setQuery({ from: period?.from, to: period?.to, [name]: target.value })} />
-  `;
   return html`
     <div class="period" role="group" aria-label=${t("period")}>
       <div class="segments">
         ${unlimited && choice(t("period.all"), { from: undefined, to: undefined })}
         ${PRESETS.map((days) => choice(days === 1 ? t("period.today") : t("period.days", { n: days }), lastDays(days)))}
       </div>
-      <div class="period-days">${input("from")}<span aria-hidden="true">–</span>${input("to")}</div>
+      <${Days} period=${period} />
     </div>
   `;
 }
