@@ -13,7 +13,7 @@ import { known, LANGUAGES, Said, say, words } from "./languages.js";
 import { fromBase64, toBase64 } from "./notes.js";
 import { compareWithCode, parsePaperCode } from "./paper_code.js";
 import { verifyPdf } from "./pdf.js";
-import { codesIn, FRAME_TIME_LIMIT_MS, PHOTO_TIME_LIMIT_MS } from "./scanner.js";
+import { codesIn } from "./scanner.js";
 import { MAX_PDF_BYTES } from "./tables.js";
 import { describeBalance, describeGoods } from "./timeline.js";
 import { continues, parseAnyPolicy } from "./trust.js";
@@ -393,6 +393,7 @@ function codeAnswer({ result, since }) {
   const shown = make("div", "code");
   shown.append(make("p", isRefused ? "fails" : "", t(`paper_code.${result}`, { mrn: paperCode?.mrn })));
   shown.appendChild(make("ul")).append(...since.map((event) => make("li", "", t("check.told", event))));
+  shown.appendChild(make("button", "", t("verify.forgetCode"))).addEventListener("click", () => setPaperCode(null));
   return shown;
 }
 
@@ -463,25 +464,28 @@ function list(title, lines, open = false) {
 
 // --- scanned codes: a pass, or the code on a printed certificate
 
-async function takeCode(text) {
-  const code = parsePaperCode(text);
-  if (code) {
-    paperCode = code;
-    trouble(t("verify.codeNames", { mrn: code.mrn }));
-    for (const write of open.values()) write();
-    return true;
-  }
-  const bytes = new TextEncoder().encode(text);
-  if (kindOf(bytes) !== "pass") return false;
-  await takeRead([{ name: "code", bytes }]);
-  return true;
+const isOurCode = (text) => parsePaperCode(text) !== null || kindOf(new TextEncoder().encode(text)) === "pass";
+
+function setPaperCode(code) {
+  paperCode = code;
+  trouble(code ? t("verify.codeNames", { mrn: code.mrn }) : "");
+  for (const write of open.values()) write();
+}
+
+async function takeCodes(texts) {
+  // Files are compared with one certificate's code, and which of several is meant would be a guess.
+  const papers = texts.map(parsePaperCode).filter(Boolean);
+  if (papers.length) setPaperCode(papers.length === 1 ? papers[0] : null);
+  if (papers.length > 1) trouble(t("verify.severalCodes"));
+  const passes = texts.filter((text) => !parsePaperCode(text));
+  if (passes.length) await takeRead(passes.map((text) => ({ name: "code", bytes: new TextEncoder().encode(text) })));
 }
 
 async function takePicture(file) {
   try {
-    const codes = await codesIn(file, PHOTO_TIME_LIMIT_MS);
-    if (!codes.length) trouble(words(language).nothingScanned);
-    for (const code of codes) if (!(await takeCode(code))) trouble(words(language).unknownCode);
+    const codes = await codesIn(file, isOurCode);
+    if (codes.some(isOurCode)) await takeCodes(codes.filter(isOurCode));
+    else trouble(words(language)[codes.length ? "unknownCode" : "nothingScanned"]);
   } catch (error) {
     trouble(messageOf(error));
   }
@@ -506,8 +510,10 @@ async function toggleCamera() {
 
 async function scan(video) {
   while (camera !== null) {
-    for (const code of await codesIn(video, FRAME_TIME_LIMIT_MS)) {
-      if (await takeCode(code)) return stopCamera();
+    const codes = (await codesIn(video, isOurCode)).filter(isOurCode);
+    if (codes.length) {
+      await takeCodes(codes);
+      return stopCamera();
     }
     await new Promise((resolve) => {
       setTimeout(resolve, SCAN_EVERY_MS);

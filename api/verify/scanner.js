@@ -1,11 +1,11 @@
-// Reads QR codes in a photo or a video frame: with the system's reader where there is one, and else with a library.
-
-import { decodeQR } from "./vendor/qr.js";
+// Reads QR codes in a photo or a video frame: with the system's reader where there is one, and with ZXing.
 
 // A phone's photo has many more pixels than the densest pass needs, and each costs time.
 const MAX_SIDE_PX = 2400;
-export const PHOTO_TIME_LIMIT_MS = 3000;
-export const FRAME_TIME_LIMIT_MS = 100;
+
+// It starts with the page, which must work without a network once it is loaded.
+const worker = new Worker(new URL("./scanner_worker.js", import.meta.url), { type: "module" });
+const failure = new Promise((resolve) => worker.addEventListener("error", resolve));
 
 async function readWithSystem(picture) {
   try {
@@ -30,21 +30,27 @@ function pixelsOf(picture) {
   return context.getImageData(0, 0, canvas.width, canvas.height);
 }
 
-function readWithLibrary(picture, timeLimit) {
-  const pixels = pixelsOf(picture);
-  try {
-    return [decodeQR(pixels, { effort: Infinity, timeLimit })];
-  } catch {
-    return []; // the library throws if it finds no code
-  }
+function readWithLibrary(picture) {
+  return new Promise((resolve, reject) => {
+    const fail = (why) => reject(new Error(`the reader of QR codes could not run: ${why}`));
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = ({ data: { texts, error } }) => {
+      port1.close();
+      return error ? fail(error) : resolve(texts);
+    };
+    failure.then(() => fail("reload the page"));
+    const pixels = pixelsOf(picture);
+    worker.postMessage(pixels, [port2, pixels.data.buffer]);
+  });
 }
 
-// Return the texts of the codes in an image file or in the current frame of a video.
-export async function codesIn(source, timeLimit_ms) {
+// Return the texts of the codes in an image file or in the current frame of a video. The search goes on until one of
+// them is wanted, because a paper may also bear somebody else's code.
+export async function codesIn(source, isWanted) {
   const picture = await createImageBitmap(source);
   try {
     const found = await readWithSystem(picture);
-    return found.length ? found : readWithLibrary(picture, timeLimit_ms);
+    return [...new Set(found.some(isWanted) ? found : [...found, ...(await readWithLibrary(picture))])];
   } finally {
     picture.close();
   }

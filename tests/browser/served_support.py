@@ -4,7 +4,7 @@ import threading
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from comity._api.gateway.routes.pages.verify import HEADERS, MEDIA_TYPES, pages
+from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, headers_of, pages
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -14,7 +14,7 @@ class _Handler(BaseHTTPRequestHandler):
             self.send_error(404)
             return
         self.send_response(200)
-        for header, value in {**HEADERS, "Content-Type": MEDIA_TYPES[name.rpartition(".")[2]]}.items():
+        for header, value in {**headers_of(name), "Content-Type": MEDIA_TYPES[name.rpartition(".")[2]]}.items():
             self.send_header(header, value)
         self.end_headers()
         self.wfile.write(pages()[name])

@@ -98,5 +98,5 @@ def test_a_bank_gets_the_answers_of_the_command_for_every_altered_file(bank):
 def test_a_pass_is_read_from_a_photo(bank):
     case = Case("a.pass", crossing().encode())
     bank.prepare(case)
-    bank.choose("photo.png", photo_of(encode_pass_code(case.file)))
+    bank.choose("photo.png", photo_of(encode_pass_code(case.file), turn=47, slant=0.1))
     assert bank.page.text(".report .gate") == "VALID: COMPARE IT WITH THE TRUCK"

@@ -22,7 +22,7 @@ import pytest
 import segno
 
 from comity._api.documents.assessment_text import answers
-from comity._api.gateway.routes.pages.verify import HEADERS, MEDIA_TYPES, pages
+from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, headers_of, pages
 from comity._contracts.proofs.pass_code import encode_pass_code
 from comity._ledger.evidence.bundle import Claim
 from comity._ledger.tlog.proof_check import Verdict
@@ -88,7 +88,8 @@ def served(reports: queue.Queue[Any]) -> Iterator[str]:
         def do_GET(self) -> None:
             name = self.path.lstrip("/")
             if name.startswith("verify/"):
-                content, headers = pages()[name.removeprefix("verify/")], HEADERS
+                name = name.removeprefix("verify/")
+                content, headers = pages()[name], headers_of(name)
             elif name == "cases.json":
                 content, headers = json.dumps([case.as_json() for case in chosen()]).encode(), {}
             elif name == "brought.json":

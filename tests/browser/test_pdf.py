@@ -165,6 +165,9 @@ def test_the_code_on_paper_is_answered_by_a_later_file_but_not_an_older_one(page
     expect(page.locator(".code p")).to_have_text(said("older", "older", "same"))
     scan(sale().proof, "ANOTHER")
     expect(page.locator(".code p")).to_have_text(said("other", mrn="ANOTHER") * 3)
+    page.locator(".code button").first.click()
+    report_on(page, sale().later)
+    expect(page.locator(".code")).to_have_count(0)
 
 
 def lodged_in_the_console(corridor, page, trip, monkeypatch):

@@ -34,9 +34,9 @@ function licence(name, file = "LICENSE") {
 }
 
 // Join what a module imports into one file, without the code that it does not use.
-function bundle(contents) {
+function bundle(contents, more = {}) {
   const root = fileURLToPath(new URL("..", MODULES));
-  const options = { bundle: true, format: "esm", minify: true, write: false, legalComments: "none" };
+  const options = { bundle: true, format: "esm", minify: true, write: false, legalComments: "none", ...more };
   return buildSync({ ...options, absWorkingDir: root, stdin: { contents, resolveDir: root } }).outputFiles[0].text;
 }
 
@@ -72,12 +72,20 @@ for (const script of ["latin", "cyrillic", "cyrillic-ext"]) {
 
 const PDF_LIB = "@cantoo/pdf-lib";
 const ED25519 = 'export { ed25519 } from "@noble/curves/ed25519.js";\n';
-const QR_DECODER = 'export { decodeQR } from "qr/decode.js";\n';
+const ZXING = 'export { prepareZXingModule, readBarcodes } from "zxing-wasm/reader";\n';
+// The library would download its WebAssembly. It is embedded instead, and the means of downloading are taken out.
+const zxing = bundle(`${ZXING}export { default as WASM_BASE64 } from "zxing-wasm/reader/zxing_reader.wasm";`, {
+  loader: { ".wasm": "base64" },
+  define: { fetch: "undefined", XMLHttpRequest: "undefined" },
+});
+// The package has only its own licence. Swagger UI's is the plain text of the same licence as zxing-cpp's.
+const ZXING_CPP_LICENCE = `===== zxing-cpp, as compiled into zxing-wasm =====\n\n${text("swagger-ui-dist/LICENSE").trim()}\n`;
 const ofVerifier = {
   "LICENSES.txt": [
     licence("@noble/curves"),
     licence("@noble/hashes"),
-    licence("qr", "LICENSE-MIT"),
+    licence("zxing-wasm"),
+    ZXING_CPP_LICENCE,
     // The others are part of this library's bundle.
     licence(PDF_LIB, "LICENSE.md"),
     licence(PDF_LIB, "src/packages/upng/LICENSE"),
@@ -86,8 +94,8 @@ const ofVerifier = {
   ].join("\n"),
   "noble-curves.js": bundle(ED25519),
   "noble-curves.d.ts": ED25519,
-  "qr.js": bundle(QR_DECODER),
-  "qr.d.ts": QR_DECODER,
+  "zxing.js": zxing,
+  "zxing.d.ts": `${ZXING}export const WASM_BASE64: string;\n`,
   "pdf-lib.js": text(`${PDF_LIB}/dist/pdf-lib.esm.min.js`),
   "pdf-lib.d.ts": `export * from "${PDF_LIB}";\n`,
 };

@@ -14,7 +14,7 @@ from fastapi.responses import RedirectResponse, Response
 from comity._api.gateway.routes.common import problems
 from comity._api.gateway.routes.pages.static import FILE_OF_PAGE, MEDIA_TYPES, page_response, pages_of
 
-__all__ = ["HEADERS", "MEDIA_TYPES", "pages", "router"]
+__all__ = ["MEDIA_TYPES", "headers_of", "pages", "router"]
 
 CONTENT_SECURITY_POLICY = (
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' blob:; "
@@ -27,6 +27,9 @@ HEADERS = {
     "Permissions-Policy": "camera=(self), geolocation=(), microphone=()",
     "Cache-Control": "no-cache",
 }
+# A worker has the policy of its own file. Only the reader of QR codes may run WebAssembly, and it may connect nowhere.
+SCANNER_FILE = "scanner_worker.js"
+SCANNER_POLICY = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'"
 
 router = APIRouter(tags=["verify"])
 
@@ -34,6 +37,11 @@ router = APIRouter(tags=["verify"])
 def pages() -> dict[str, bytes]:
     """Return the files of the verification page by name."""
     return pages_of("verify")
+
+
+def headers_of(name: str) -> dict[str, str]:
+    """Return the headers with which a file of the page is served."""
+    return HEADERS | ({"Content-Security-Policy": SCANNER_POLICY} if name == SCANNER_FILE else {})
 
 
 @router.get("/verify", include_in_schema=False)
@@ -54,4 +62,4 @@ async def get_verify() -> Response:
 async def get_verify_page(
     request: Request, name: Annotated[str, Path(description="Name of the file.", examples=["index.html"])]
 ) -> Response:
-    return page_response(request, pages(), name, HEADERS)
+    return page_response(request, pages(), name, headers_of(name))

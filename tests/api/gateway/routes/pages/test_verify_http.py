@@ -45,6 +45,15 @@ async def test_the_page_may_load_only_its_own_files(running: ServedGateway) -> N
         assert ("fetch(" in text) == (name == "freshness.js"), name
 
 
+async def test_only_the_reader_of_codes_may_run_webassembly_and_it_may_connect_nowhere(running: ServedGateway) -> None:
+    policies = {
+        name: (await running.http.get(f"/verify/{name}")).headers["content-security-policy"] for name in pages()
+    }
+
+    assert [name for name, policy in policies.items() if "unsafe" in policy] == ["scanner_worker.js"]
+    assert policies["scanner_worker.js"] == "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'"
+
+
 async def test_files_outside_the_page_are_not_served(running: ServedGateway) -> None:
     for name in ("package.json", "../http.py", "..%2fhttp.py", "nothing.js", "tables.js/"):
         answer = await running.http.get(f"/verify/{name}")
