@@ -59,27 +59,45 @@ def answers(assessment: Assessment, language: str = "en", *, is_known_kind: bool
     in_order, current = assessment.in_order, assessment.current
     has_resolved = in_order is InOrder.YES and any(each.resolved for each in assessment.remarks)
     comparisons = assessment.comparisons
+    changed = [key for each in comparisons for key in each.changed]
     wording = "stale" if current is Current.NOT_SHOWN and assessment.stale else current
+    if current is Current.NO and any(key.startswith("document/") for key in changed):
+        wording = "no_document"
+    # A later change can be adverse, so a file that is out of date shows only what was in order.
+    was_in_order = in_order is InOrder.YES and current is Current.NO
     return [
         answer("authentic", "authentic.attached", None)
         if assessment.pdf
         else answer("authentic", "authentic.yes", True),
         answer(
             "in_order",
-            f"in_order.{'resolved' if has_resolved else in_order}",
-            {InOrder.YES: True, InOrder.NO: False}.get(in_order),
+            f"in_order.{'outdated' if was_in_order else 'resolved' if has_resolved else in_order}",
+            None if was_in_order else {InOrder.YES: True, InOrder.NO: False}.get(in_order),
             tuple(remark_text(each, language) for each in assessment.remarks),
         ),
         answer(
             "current",
             "current.undated" if current is Current.NOT_ASKED and assessment.as_of_ms is None else f"current.{wording}",
             None if current in (Current.NOT_ASKED, Current.NOT_SHOWN) else current is Current.YES,
-            tuple(translate(language, "answer.changed", record=key) for each in comparisons for key in each.changed),
+            tuple(dict.fromkeys(_change_text(key, language) for key in changed)),
             time=time_text(assessment.as_of_ms or 0, 0),
             source=", ".join(dict.fromkeys(each.source for each in comparisons)),
             compared=time_text(min((each.as_of_ms for each in comparisons), default=0), 0),
         ),
     ]
+
+
+def _change_text(key: str, language: str) -> str:
+    """Name the record with this key, which has changed."""
+    contract, _, subject = key.partition("/")
+    if contract == "document":
+        kind, _, number = subject.partition("/")
+        return translate(language, "answer.changed.document", kind=word(language, "box.document", kind), number=number)
+    if contract == "documents":
+        return translate(language, "answer.changed.documents")
+    if contract in ("escort", "declaration"):
+        return translate(language, f"answer.changed.{contract}", subject=subject)
+    return translate(language, "answer.changed", record=key)
 
 
 def remark_text(remark: Remark, language: str = "en") -> str:

@@ -129,19 +129,23 @@ export function answers(assessment, language, isKnownKind = true) {
     ];
   const hasResolved = in_order === "yes" && remarks.some(({ resolved }) => resolved);
   const isAsked = current !== "not_asked";
+  const changed = comparisons.flatMap((each) => each.changed);
+  const wording = current === "no" && changed.some((key) => key.startsWith("document/")) ? "no_document" : current;
+  // A later change can be adverse, so a file that is out of date shows only what was in order.
+  const wasInOrder = in_order === "yes" && current === "no";
   return [
     pdf ? answer("authentic", "authentic.attached", null) : answer("authentic", "authentic.yes", true),
     answer(
       "in_order",
-      `in_order.${hasResolved ? "resolved" : in_order}`,
-      { yes: true, no: false }[in_order] ?? null,
+      `in_order.${wasInOrder ? "outdated" : hasResolved ? "resolved" : in_order}`,
+      wasInOrder ? null : ({ yes: true, no: false }[in_order] ?? null),
       remarks.map((each) => remarkText(each, language)),
     ),
     answer(
       "current",
-      `current.${!isAsked && as_of_ms === null ? "undated" : current}`,
+      `current.${!isAsked && as_of_ms === null ? "undated" : wording}`,
       isAsked && current !== "not_shown" ? current === "yes" : null,
-      comparisons.flatMap(({ changed }) => changed).map((key) => say(language, "answer.changed", { record: key })),
+      [...new Set(changed.map((key) => changeText(key, language)))],
       {
         time: time(as_of_ms ?? 0),
         source: [...new Set(comparisons.map(({ source }) => source))].join(", "),
@@ -149,6 +153,22 @@ export function answers(assessment, language, isKnownKind = true) {
       },
     ),
   ];
+}
+
+// Name the record with this key, which has changed.
+function changeText(key, language) {
+  const [contract, ...rest] = key.split("/");
+  if (contract === "document") {
+    const [kind, ...number] = rest;
+    return say(language, "answer.changed.document", {
+      kind: word(language, "box.document", kind),
+      number: number.join("/"),
+    });
+  }
+  if (contract === "documents") return say(language, "answer.changed.documents");
+  if (["escort", "declaration"].includes(contract))
+    return say(language, `answer.changed.${contract}`, { subject: rest.join("/") });
+  return say(language, "answer.changed", { record: key });
 }
 
 function labelledValue(remark, language) {

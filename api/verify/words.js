@@ -417,6 +417,7 @@ export const WORDS = {
   "gate.there": ["Read", "Считано", "Оқылды", "已读取"],
   "gate.missing": ["Missing", "Не хватает", "Жетіспейді", "缺少"],
   "gate.part.vehicle": ["vehicle", "машина", "көлік", "车辆"],
+  "gate.part.trailer": ["trailer", "прицеп", "тіркеме", "挂车"],
   "gate.part.container": ["container", "контейнер", "контейнер", "集装箱"],
   "gate.part.containers": ["containers", "контейнеры", "контейнерлер", "集装箱"],
   "gate.part.seal": ["seal", "пломба", "пломба", "关锁"],

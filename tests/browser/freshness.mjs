@@ -5,6 +5,7 @@ import { webcrypto } from "node:crypto";
 import { readFile } from "node:fs/promises";
 
 globalThis.crypto ??= webcrypto;
+const { answers } = await import("../../api/verify/assessment_text.js");
 const { verify } = await import("../../api/verify/checks.js");
 const { askGateway, NoAnswer, verifyConsistency } = await import("../../api/verify/freshness.js");
 const { Untrue } = await import("../../api/verify/trees.js");
@@ -22,7 +23,8 @@ for (const [name, { policy, file, note, answer }] of Object.entries(cases.files)
   const report = await verify(bytes(file), { policy: bytes(policy) });
   try {
     const { assessment, notChecked } = await askGateway("http://there/", bytes(file), bytes(policy), report);
-    files[name] = { isSent, current: assessment.current, comparisons: assessment.comparisons, notChecked };
+    const { current, comparisons } = assessment;
+    files[name] = { isSent, current, comparisons, notChecked, answers: answers(assessment, "en") };
   } catch (error) {
     if (!(error instanceof NoAnswer)) throw error;
     files[name] = { isSent, error: error.why.key };

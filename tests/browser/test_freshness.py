@@ -9,12 +9,16 @@ from urllib.parse import urlsplit
 
 from playwright.sync_api import expect
 
-from comity._api.gateway.routes.pages.verify import HEADERS, MEDIA_TYPES, pages
+from comity._api.documents.assessment_text import answers
+from comity._api.documents.certificates.builder import certificate_of_archive
+from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, headers_of, pages
 from comity._contracts.proofs.freshness.check import AFTERWARDS
 from comity._ledger.errors import Untrue
 from comity._ledger.merkle import consistency_proof, root_from_tiles, verify_consistency
 from comity.verify import Context, verify_file
 from tests.support.browser.console import upload
+from tests.support.contracts.documents import PLANTS
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.ledger.periods import Periods, three_periods
 from tests.support.proofs.freshness import Showing, answer_of, false_answers, later_day
@@ -24,6 +28,10 @@ def asked(node, tmp_path, files=(), trees=()):
     (tmp_path / "cases.json").write_text(json.dumps({"files": dict(files), "trees": list(trees)}, default=bytes.hex))
     script = Path(__file__).with_name("freshness.mjs")
     return json.loads(subprocess.run([node, script, tmp_path / "cases.json"], capture_output=True, check=True).stdout)
+
+
+def as_json(said):
+    return json.loads(json.dumps([each._asdict() for each in said]))
 
 
 def case(file, **changes):
@@ -38,6 +46,26 @@ def test_true_answers_give_the_command_s_result(node, tmp_path):
         assert got["current"] == expected.current, name
         assert got["comparisons"] == json.loads(json.dumps([asdict(each) for each in expected.comparisons])), name
         assert [line for line in got["notChecked"] if "checkpoint" in line] == [AFTERWARDS], name
+        assert got["answers"] == as_json(answers(expected)), name
+
+
+def test_a_withdrawn_certificate_is_named_and_the_old_file_is_not_called_in_order(node, tmp_path):
+    post = IndexedPost(phytosanitary="all")
+    certificate = post.certificate(30)
+    mrn = post.trip(post.wheat(30), "discharged")
+    post.export(tmp_path / "archive")
+    file = certificate_of_archive(tmp_path / "archive", POLICY, mrn)
+    post.do("document.withdraw", PLANTS, certificate, {"reason": "Pests were found"})
+
+    said = answers(verify_file(file, "", Context(POLICY, 0, sources=(Showing(post.book),))).assessment)
+    question = {"policy": POLICY, "file": file, "note": post.book.note(), "answer": answer_of(post.book, file)}
+
+    _, in_order, current = said
+    assert in_order.text.startswith("UNKNOWN")
+    assert in_order.is_good is None
+    assert "suspended or withdrawn" in current.text
+    assert current.details == ("Changed since: Phytosanitary certificate KZ/1",)
+    assert asked(node, tmp_path, {"file": question})["files"]["file"]["answers"] == as_json(said)
 
 
 def test_no_false_answer_is_accepted(node, tmp_path):
@@ -92,16 +120,18 @@ def test_consistency_proofs_are_judged_as_in_python(node, tmp_path):
 
 def test_the_page_asks_only_at_a_click_and_shows_the_proven_answer(computers):
     day, requests = later_day(), []
-    answers = [false_answers()["the old hash"], answer_of(day.book, day.files["ruled"])]
+    replies = [false_answers()["the old hash"], answer_of(day.book, day.files["ruled"])]
 
     def serve(route):
         path = urlsplit(route.request.url).path.removeprefix("/border/")
         if path.startswith("verify/"):
             name = path.removeprefix("verify/") or "index.html"
-            route.fulfill(body=pages()[name], headers=HEADERS, content_type=MEDIA_TYPES[name.rpartition(".")[2]])
+            route.fulfill(
+                body=pages()[name], headers=headers_of(name), content_type=MEDIA_TYPES[name.rpartition(".")[2]]
+            )
         else:
             requests.append((path, route.request.post_data_buffer))
-            route.fulfill(body=day.book.note() if path == "log/checkpoint" else answers.pop(0))
+            route.fulfill(body=day.book.note() if path == "log/checkpoint" else replies.pop(0))
 
     page = computers.open("about:blank")
     page.route("**/border/**", serve)
@@ -116,6 +146,6 @@ def test_the_page_asks_only_at_a_click_and_shows_the_proven_answer(computers):
     expect(page.locator(".ask [role=alert]")).to_contain_text("did not prove")
     expect(page.locator(".answers")).to_contain_text("Not checked")
     page.click(".ask button")
-    expect(page.locator(".report.fails .answers")).to_contain_text(f"Changed since: escort/{day.mrns['ruled']}")
+    expect(page.locator(".report.fails .answers")).to_contain_text(f"Changed since: movement {day.mrns['ruled']}")
     expect(page.locator(".ask [role=alert]")).to_have_count(0)
     assert requests == [("log/checkpoint", None), ("v1/freshness-proofs", day.files["ruled"])] * 2

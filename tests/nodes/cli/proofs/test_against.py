@@ -39,7 +39,7 @@ def compare(tmp_path):
 
 def test_a_later_change_is_named_and_stops_a_program_that_requires_a_current_file(compare):
     assert "proved that nothing in it has changed" in compare("unchanged", "--require", "current", *ANY_AGE)
-    assert f"Changed since: escort/{later_day().mrns['ruled']}" in compare("ruled")
+    assert f"Changed since: movement {later_day().mrns['ruled']}" in compare("ruled")
     compare("ruled", "--require", "current", status=1)
     assert "lacks records" in compare("withdrawn, cut", "--require", "current", status=1)
     assert json.loads(compare(later_day().absence, "--json", *ANY_AGE))["proofs"][0]["assessment"]["current"] == "yes"
@@ -114,4 +114,4 @@ def test_every_leg_of_a_journey_is_compared_with_its_own_ledger(tmp_path):
         c.decision(),
     )
     export(first, tmp_path / "first")
-    assert f"Changed since: declaration/{ucr}" in run_command(*arguments, status=1).output
+    assert f"Changed since: declaration {ucr}" in run_command(*arguments, status=1).output

@@ -120,7 +120,7 @@ def _fetch_and_verify_by_command(directory: Path, cast: Cast, url: str, statemen
 def _no_longer_current(directory: Path, url: str) -> None:
     options = ("--policy", directory / "kz-kgd.policy", "--against", url, "--require", "current")
     result = run_command("verify", directory / "declaration.status-proof", *options, status=1)
-    assert f"Changed since: declaration/{c.UCR}" in result.output
+    assert f"Changed since: declaration {c.UCR}" in result.output
 
 
 async def _after_a_suspension(client: AsyncClient, network: Any) -> None:
