@@ -3,6 +3,7 @@
 import { isInconclusive, verify } from "../../../verify/checks.js";
 import { Said } from "../../../verify/languages.js";
 import { parseStatement } from "../../../verify/records.js";
+import { parseAnyPolicy } from "../../../verify/trust.js";
 import { fromBase64, hex, payloadOf } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
 import { download, saveBlob } from "../../core/files.js";
@@ -30,6 +31,7 @@ import {
   Time,
   useAction,
 } from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
 import { gatewayTrustFile } from "./archive.js";
 
 // The verification page keeps the user's trust file under this name, if asked to.
@@ -37,7 +39,7 @@ const STORED_POLICY = "comity.policy";
 const MAX_POLICY_BYTES = 4 * 1024 * 1024;
 
 /** The trust file that the user has chosen in this tab. */
-let ownPolicy = /** @type {Uint8Array | null} */ (null);
+let ownPolicy = /** @type {{ name: string, bytes: Uint8Array } | null} */ (null);
 
 /** Load an entry by its id or its number. What is shown is read from the signed bytes, which are what gets verified. */
 async function loadEntry(name) {
@@ -69,11 +71,24 @@ function Report({ report }) {
   `;
 }
 
+/** Return null unless it is a trust file. Any other would make every genuine entry fail. */
+async function readTrustFile(file) {
+  const bytes = new Uint8Array(await file.slice(0, MAX_POLICY_BYTES).arrayBuffer());
+  return parseAnyPolicy(bytes).then(
+    () => ({ name: file.name, bytes }),
+    () => null,
+  );
+}
+
 function Verification({ entry: { id, signed } }) {
+  const [refusedName, setRefusedName] = useState("");
   const { run, busy, error, result } = useAction(async (/** @type {File | null} */ file) => {
-    if (file) ownPolicy = new Uint8Array(await file.slice(0, MAX_POLICY_BYTES).arrayBuffer());
+    const chosen = file && (await readTrustFile(file));
+    setRefusedName(file && !chosen ? file.name : "");
+    if (file && !chosen) return null;
+    ownPolicy = chosen ?? ownPolicy;
     const stored = localStorage.getItem(STORED_POLICY);
-    const own = ownPolicy ?? (stored && fromBase64(stored));
+    const own = ownPolicy?.bytes ?? (stored && fromBase64(stored));
     const policy = own || (await gatewayTrustFile()).bytes;
     const proof = new Uint8Array(await (await getBlob(`v1/statements/${id}/proof`)).arrayBuffer());
     return {
@@ -81,12 +96,18 @@ function Verification({ entry: { id, signed } }) {
       isOwn: Boolean(own),
     };
   });
+  const forget = () => {
+    ownPolicy = null;
+    run(null);
+  };
   return html`
     <${Card} id="verification" title=${t("audit.verification")}>
       <div class="stack">
         ${result ? html`<${Report} report=${result} />` : html`<p class="muted">${t("audit.about")}</p>`}
         <${ErrorNotice} error=${error} />
+        ${refusedName && html`<${Notice} tone="warning" role="alert">${t("audit.not_trust", { name: refusedName })}<//>`}
         ${!result && html`<div><${Button} id="verify" variant="primary" icon="shield-check" aria-busy=${busy} onClick=${() => run(null)}>${t("audit.verify")}<//></div>`}
+        ${ownPolicy && html`<span class="chosen-file"><${Icon} name="paperclip" /><span>${ownPolicy.name}</span><${Button} id="forget-trust" small variant="quiet" onClick=${forget}>${t("form.remove")}<//></span>`}
         <${DropZone} id="own-trust" compact onFiles=${([file]) => file && run(file)}>${t("audit.choose_trust")}<//>
       </div>
     <//>
