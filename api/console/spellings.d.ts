@@ -6,6 +6,7 @@ export const SPELLINGS: {
   units: Record<string, string>;
   unit_numbers: Record<string, string>;
   masses: { pattern: string; grams: number }[];
+  currencies: Record<string, string>;
   translations: string;
   made_in: string;
 };

@@ -105,3 +105,35 @@ def test_an_empty_item_of_a_list_is_shown_as_a_dash(call):
 def test_a_form_reads_and_queries_plates_as_commands_do(call):
     assert call([["en", "core/parse", "vehicleId", text, "", [], "TR"] for text in SPELLINGS]) == [*SPELLINGS.values()]
     assert call([["en", "core/parse", "plateDoubt", *case] for case in DOUBTS]) == [*DOUBTS.values()]
+
+
+def test_an_amount_may_have_the_sign_of_its_own_currency_and_of_no_other(call):
+    typed = ["27000元", "￥27,000", "27000 CNY", "27000美元", "$27000", "27000万元"]
+
+    read = call([["zh", "core/parse", "parseNumber", text, {"scale": 100, "unit": "CNY"}] for text in typed])
+
+    assert read == [{"value": 2_700_000}] * 3 + [{}] * 3
+
+
+def test_tolerances_can_be_typed_back_as_they_are_shown(call):
+    module, name, value = "screens/registrar/parameters", "goods_tolerances", "10:15 2701:30 2710:5"
+    shown = call([[language, module, "parameterValue", name, value] for language in LANGUAGES])
+
+    typed = call([[each, module, "signedValue", name, text] for each, text in zip(LANGUAGES, shown, strict=True)])
+
+    assert typed == [value] * len(LANGUAGES)
+
+
+def test_a_tolerance_without_a_percent_sign_or_with_hundredths_is_not_guessed(call):
+    calls = [
+        ["en", "screens/registrar/parameters", "signedValue", "goods_tolerances", text]
+        for text in ("10:15", "10: 0.85%")
+    ]
+
+    assert call(calls) == [None, None]
+
+
+def test_one_package_is_in_the_singular(call):
+    calls = [["en", "ui/payload", "quantityText", {"amount": amount, "unit": "XPK"}] for amount in ("1", "2")]
+
+    assert call(calls) == ["1 package", "2 packages"]

@@ -53,3 +53,11 @@ export const unitCode = (text) =>
 
 /** @param {string} unit of mass, in any spelling */
 export const gramsIn = (unit) => MASSES.find(({ spelling }) => unit.replace(/[ .]+$/, "").match(spelling))?.grams;
+
+/**
+ * Whether a text such as `元` or `$` stands for a currency.
+ * @param {string} text
+ * @param {string} code
+ */
+export const namesCurrency = (text, code) =>
+  Object.hasOwn(SPELLINGS.currencies, code) && compiled(`^(?:${SPELLINGS.currencies[code]})\\.?$`).test(text);

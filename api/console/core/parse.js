@@ -6,7 +6,7 @@
 // as `33.4 t`. Positions are in degrees, and times are in your authority's zone.
 
 import { language } from "./i18n.js";
-import { gramsIn } from "./lookup.js";
+import { gramsIn, namesCurrency } from "./lookup.js";
 import { inLatinCapitals } from "./plates.js";
 
 export { FLEET, plateDoubt, VEHICLE_ID, vehicleId } from "./plates.js";
@@ -37,7 +37,9 @@ function readWith(text, separators) {
  */
 function readingsOf(text, unit = "", isForeign = false) {
   const typed = text.normalize("NFKC").replaceAll("。", ".").replaceAll("−", "-").replace(/\s+/g, " ").trim();
-  const bare = unit && typed.endsWith(unit) ? typed.slice(0, -unit.length).trim() : typed;
+  const [, before = "", figure = "", after = ""] = typed.match(/^([^\d-]*)(.*\d)(\D*)$/) ?? [];
+  const sign = `${before}${after}`.trim();
+  const bare = (!before && sign === unit) || namesCurrency(sign, unit) ? figure : typed;
   const own = readWith(bare, SEPARATORS[language.value]);
   // The page prints no trailing zeros in a fraction, so "33,400" was not copied from a displayed 33.4.
   const isOwn = !isForeign && own !== null && !/\..*0$/.test(own);

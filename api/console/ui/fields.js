@@ -92,6 +92,9 @@ const isBlank = (value) =>
 function useField({ form, name, label, what = label, hint, optional, check }, checkFormat) {
   const error = useCheck(form, name, () => {
     const value = form.get(name);
+    // A browser reports a half-typed date as an empty one, which would be left out of the statement.
+    const control = /** @type {HTMLInputElement | null} */ (document.getElementById(form.idOf(name)));
+    if (control?.validity?.badInput) return t("form.unfinished_date", { what });
     if (isBlank(value)) return !optional && t("sign.missing", { what });
     return checkFormat?.(value) || check?.(value);
   });
@@ -179,6 +182,8 @@ export function NumberField(props) {
       if (value < min) return t("form.too_small", { what, n: number(min / scale) });
       return value > max && t("form.too_large", { what, n: number(max / scale) });
     }
+    if (parseNumber(value, { scale, unit, round: true }).value !== undefined)
+      return t("form.too_precise", { what, text: value, step: number(1 / scale, 6) });
     const [one, other] = (parse(value).either ?? []).map((each) => number(each));
     return t(one ? "form.two_numbers" : "form.no_number", { what, text: value, one, other });
   });

@@ -49,8 +49,10 @@ const UNIT_IN_LABEL =
 const MICRODEGREES = 1e6;
 const KM_H_PER_MM_S = 0.0036;
 
+/** @typedef {{ name: string, size: number }} NamedFile */
+
 /** The files that are at hand, by the hashes that name them. They are shown in place of those hashes. */
-export const KnownFiles = createContext(/** @type {Map<string, Blob>} */ (new Map()));
+export const KnownFiles = createContext(/** @type {Map<string, Blob | NamedFile>} */ (new Map()));
 
 /** Whether the reader is about to sign what is shown. */
 export const InReview = createContext(false);
@@ -90,8 +92,10 @@ const unitKey = (unit) => (unit === "KGM" ? "unit.kg" : `quantity.${unit}`);
 export const unitText = (unit) => (hasWord(unitKey(unit)) ? `${t(unitKey(unit), { n: "" }).trim()} (${unit})` : unit);
 
 /** @param {{ amount: string, unit: string }} quantity */
-export const quantityText = ({ amount, unit }) =>
-  hasWord(unitKey(unit)) ? t(unitKey(unit), { n: decimal(amount) }) : `${decimal(amount)} ${unit}`;
+export function quantityText({ amount, unit }) {
+  const key = [...(String(amount) === "1" ? [`${unitKey(unit)}.one`] : []), unitKey(unit)].find(hasWord);
+  return key ? t(key, { n: decimal(amount) }) : `${decimal(amount)} ${unit}`;
+}
 
 // Codes of the EAEU's classifier and of UN/EDIFACT for the commonest documents.
 /** @type {Record<string, string>} */
@@ -103,6 +107,11 @@ const DOCUMENT_CODES = {
   271: "packing_list",
   "02015": "cmr",
   730: "cmr",
+  "01206": "veterinary",
+  "01207": "phytosanitary",
+  "06011": "origin",
+  "06013": "origin",
+  "06014": "origin",
   315: "contract",
   851: "phytosanitary",
   853: "veterinary",
@@ -157,7 +166,8 @@ function Thumbnail({ photo }) {
 /** @param {{ name: string, digits: string }} props */
 function Bytes({ name, digits }) {
   const file = useContext(KnownFiles).get(digits);
-  if (file instanceof File) return html`<span><${Icon} name="paperclip" /> ${file.name}, ${fileSize(file.size)}</span>`;
+  if (file && "name" in file)
+    return html`<span><${Icon} name="paperclip" /> ${file.name}, ${fileSize(file.size)}</span>`;
   if (file) return html`<${Thumbnail} photo=${file} />`;
   const start = html`<span class="mono muted" title=${digits}>${digits.slice(0, 16)}…</span>`;
   if (/statement$|^(amendment|denies)$/.test(name))

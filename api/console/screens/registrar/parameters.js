@@ -75,11 +75,30 @@ export function parameterValue(name, value) {
   return t(key, { n: decimal(value / size) });
 }
 
+/** Return the ledger's form of tolerances that are typed as they are shown, or undefined if they are not. */
+function parseTolerances(text) {
+  const typed = text.normalize("NFKC").trim();
+  if (["none", t("none").toLowerCase()].includes(typed.toLowerCase())) return "none";
+  const entry = /(\d+) ?: ?(\d+)(?:[.,](\d)0*)? ?%[;,\s]*/g;
+  if (typed.replace(entry, "")) return undefined;
+  return [...typed.matchAll(entry)]
+    .map(([, code, whole, tenth = 0]) => `${code}:${whole * 10 + Number(tenth)}`)
+    .join(" ");
+}
+
+/** Return the value to sign for what a `ParameterField` holds. */
+export const signedValue = (name, typed) => (name === "goods_tolerances" ? parseTolerances(typed) : typed);
+
 /** The field for a parameter's new value, in the unit of its present one. */
 export function ParameterField({ parameter: { name, value, lowest, highest }, ...props }) {
-  const check = (typed) => typed === value && t("propose.same");
-  if (typeof value !== "number")
-    return html`<${TextField} ...${props} check=${check} hint=${t("form.example", { text: value })} />`;
+  const check = (typed) => {
+    if (signedValue(name, typed) === undefined) return t("propose.tolerances", { what: props.label });
+    return signedValue(name, typed) === value && t("propose.same");
+  };
+  if (typeof value !== "number") {
+    const text = name === "goods_tolerances" ? parameterValue(name, value) : value;
+    return html`<${TextField} ...${props} check=${check} hint=${t("form.example", { text })} />`;
+  }
   const hint = `${parameterValue(name, lowest)} – ${parameterValue(name, highest)}`;
   const common = { ...props, check, hint, min: lowest, max: highest };
   if (name.endsWith("_g")) return html`<${MassField} ...${common} />`;

@@ -38,7 +38,8 @@ import {
   Value,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { isTypeable, ParameterField, parameterName, parameterValue } from "./parameters.js";
+import { sideOf } from "../records/parts.js";
+import { isTypeable, ParameterField, parameterName, parameterValue, signedValue } from "./parameters.js";
 
 const TONES = { open: "warning", approved: "info", in_force: "success", rejected: "danger" };
 const TEXT_CHARS = 200;
@@ -189,7 +190,7 @@ function Decision({ event, proposal, onClose }) {
   return html`<${Dialog} title=${t(`governance.do.${event}`)} onClose=${onClose}>${event === "approve" ? approval : withReason}<//>`;
 }
 
-function ProposalPage({ view: { record: proposal, possible }, caller }) {
+function ProposalPage({ view: { record: proposal, possible, history }, caller }) {
   const [decision, setDecision] = useState(/** @type {any} */ (null));
   // A change of validators needs a second signature, over its text, which only the command line makes.
   const needsCommand = proposal.changes.some((change) => change.membership);
@@ -203,9 +204,14 @@ function ProposalPage({ view: { record: proposal, possible }, caller }) {
     t("proposals.approved_by", { side: authorityName(authority) }),
     html`<${EntryLink} id=${statement}><${Time} ms=${time_ms} /><//><span class="subline">${by}</span>`,
   ];
+  const rejection = proposal.state === "rejected" && history.findLast(({ kind }) => kind === "governance.reject");
   const facts = [
     [t("proposals.by"), authorityName(proposal.authority)],
     ...proposal.approvals.map(approval),
+    rejection && [
+      t("proposals.rejected_by", { side: authorityName(sideOf(rejection.iss) ?? "") }),
+      html`<${EntryLink} id=${rejection.id}><${Time} ms=${proposal.since.time_ms} /><//><span class="subline">${rejection.iss}</span>`,
+    ],
     [
       t("proposals.lapses"),
       proposal.state === "open" && proposal.lapses_ms && html`<${Time} ms=${proposal.lapses_ms} />`,
@@ -239,7 +245,7 @@ function ProposeForm({ parameters, first, caller }) {
   const named = (name) => parameters.find((each) => each.name === name);
   const build = (values) => {
     const changes = values.changes.map(({ name, to }) => ({
-      parameter: { name, from: named(name).value, to: to[name] },
+      parameter: { name, from: named(name).value, to: signedValue(name, to[name]) },
     }));
     return {
       kind: "governance.propose",

@@ -10,7 +10,7 @@ from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.countries import COUNTRY_CODES
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.tabular.mapping import ColumnMapping, lookup_key
-from comity._api.documents.formats.tabular.vocabulary import KILOGRAMS, MASS_SPELLINGS
+from comity._api.documents.formats.tabular.vocabulary import CURRENCY_SPELLINGS, KILOGRAMS, MASS_SPELLINGS
 from comity._api.messages import Message
 from comity._contracts.declaration.quantities import UNIT_PATTERN
 
@@ -70,6 +70,7 @@ def spellings(tables: CodeTables) -> dict[str, Any]:
         "units": tables.get("sheet-units").readings(),
         "unit_numbers": tables.get("eaeu-units").readings(),
         "masses": [{"pattern": each, "grams": float(KILOGRAMS[unit] * 1000)} for unit, each in MASS_SPELLINGS.items()],
+        "currencies": CURRENCY_SPELLINGS,
         "translations": _TRANSLATIONS.pattern,
         "made_in": _MADE_IN.pattern,
     }

@@ -66,7 +66,7 @@ _OTHER_DOLLARS = {
     "TWD": (r"nt|(new )?taiwan|тайваньск\w+", "新?台币"),
 }
 # On this corridor, the dollar sign means US dollars and the yuan sign does not mean yen.
-_CURRENCIES = {
+CURRENCY_SPELLINGS = {
     **{
         code: rf"({code.lower()}|{before}) ?(\$|dollars?|долл\w*)|(\$ ?)?{code.lower()}|{chinese}"
         for code, (before, chinese) in _OTHER_DOLLARS.items()
@@ -89,9 +89,9 @@ def _any_word(patterns: dict[str, str]) -> re.Pattern[str]:
     return re.compile(rf"(?<![a-zа-я])(?:{choices})(?!\w)")
 
 
-_MASS_UNIT, _CURRENCY = _any_word(MASS_SPELLINGS), _any_word(_CURRENCIES)
+_MASS_UNIT, _CURRENCY = _any_word(MASS_SPELLINGS), _any_word(CURRENCY_SPELLINGS)
 _CONTAINERS = "bag|sack|pallet|package|мешок|кор|коробк[ау]|упак|паллет|袋|包|托"
-_MASS_WORDS, _CURRENCY_WORDS = "|".join(MASS_SPELLINGS.values()), "|".join(_CURRENCIES.values())
+_MASS_WORDS, _CURRENCY_WORDS = "|".join(MASS_SPELLINGS.values()), "|".join(CURRENCY_SPELLINGS.values())
 _PIECES = r"pcs?|pieces?|sets?|pairs?|пар|шт|штук\w*|个|只|套|双"
 _ABBREVIATIONS = (
     # Any punctuation may stand between the letters of an abbreviation.
