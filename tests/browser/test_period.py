@@ -41,3 +41,14 @@ def test_a_first_day_after_the_last_waits_for_another_last_day(page):
 
     page.wait_for_url("**from=2027-01-10&to=2027-01-15")
     expect(page.locator(".period [role=alert]")).to_have_count(0)
+
+
+def test_a_download_is_named_by_its_period(console, computers):
+    console.post.trip(console.post.declare(30), "discharged")
+    page = console.enter(computers, KZ, "post")
+    days = [page.input_value(f"[name={name}]") for name in ("from", "to")]
+
+    with page.expect_download() as saving:
+        page.locator("#days").get_by_role("button", name="CSV").click()
+
+    assert saving.value.suggested_filename == f"traffic-{days[0]}-{days[1]}.csv"

@@ -5,6 +5,7 @@ import { GatewayError } from "../core/gateway.js";
 import { classes, html } from "../core/html.js";
 import { t } from "../core/i18n.js";
 import { href, recordHref } from "../core/router.js";
+import { session } from "../core/session.js";
 import { plainSubject } from "../core/signing.js";
 import { errorText } from "../core/terms.js";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
@@ -246,8 +247,13 @@ export const Time = ({ ms }) => (ms ? html`<time datetime=${utcIso(ms)}>${dateTi
  * A link to a record of any contract. The keys j and k step through these.
  * @param {{ contract: string, subject: string, children?: Content }} props
  */
-export const RecordLink = ({ contract, subject, children }) =>
-  html`<a class="record-link" href=${recordHref(contract, subject)}>${children ?? plainSubject(contract, subject)}</a>`;
+export function RecordLink({ contract, subject, children }) {
+  const name = children ?? plainSubject(contract, subject);
+  // An agency's documents name declarations and movements, but it may read neither.
+  const isAgency = session.value.caller?.roles.every((role) => role === "agency");
+  if (isAgency && ["declaration", "escort"].includes(contract)) return html`<span>${name}</span>`;
+  return html`<a class="record-link" href=${recordHref(contract, subject)}>${name}</a>`;
+}
 
 /**
  * Link a fact to the log entry that states it.

@@ -53,10 +53,14 @@ const fieldPaths = (detail = "") => [...detail.matchAll(/\b([a-z][\w.[\]]*): /g)
  * Say why the ledger rejects a statement, with the field if it gives a path such as `seals[0].id`.
  * @param {string} outcome
  * @param {string} detail
+ * @param {string} [kind] of the statement
  */
-export function rejectionText(outcome, detail) {
+export function rejectionText(outcome, detail, kind) {
   // The gateway does not tell a new record's signer whether its reference belongs to somebody else.
   if (outcome.endsWith("_unknown") && fieldPaths(detail).includes("sub")) return t("sign.reference_taken");
+  // Every other cause of this outcome is about a document that exists already.
+  if (outcome === "document_not_for_this_consignment" && kind === "document.issue")
+    return t("certificate.unknown_reference");
   // A refusal at intake has a fixed text, which may be followed by the records that it is about.
   const [, explanation = "", subjects = ""] = detail?.match(/^(.*?)( \(.*\))?$/) ?? [];
   if (explanation.includes("; ") && warningText(explanation)) return warningText(explanation) + subjects;
@@ -194,7 +198,7 @@ export function Prediction({ statements, trial: { results, isPending, hasChanged
   const last = results?.at(at);
   const result = last?.result ?? (isPending ? "pending" : "unavailable");
   const rejection = () => {
-    const why = rejectionText(last?.outcome ?? "", last?.detail ?? "");
+    const why = rejectionText(last?.outcome ?? "", last?.detail ?? "", statements.at(at)?.kind);
     const standing = statements
       .filter((_, place) => results?.[place].result === "accepted")
       .map(({ kind }) => actionName(kind));

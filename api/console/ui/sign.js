@@ -33,7 +33,7 @@ import { isRejected, Prediction, rejectionText, useTrial } from "./prediction.js
  * @property {Record<string, unknown>} [spelled] by field: its value in words, such as a finding in place of its number.
  *   A function is called with each payload, because the statements of one decision can have different values.
  * @property {Record<string, Content>} [opened] by field: its value with the sealed parts opened, shown at full width
- * @property {[string, File][]} [sealedFiles] the readable file behind each hash of a sealed one
+ * @property {[string, import("./payload.js").NamedFile][]} [sealedFiles] the readable file behind each hash of a sealed one
  *
  * @typedef {Statement & ReviewAids & { following?: Statement[] }} Reviewed `following` are signed with it, in order.
  */
@@ -118,19 +118,19 @@ export function Review({
 
 /**
  * Why an outbox entry failed, or nothing if it has not.
- * @param {Pick<OutboxEntry, "state" | "outcome" | "detail">} entry
+ * @param {Pick<OutboxEntry, "state" | "outcome" | "detail"> & { kind?: string }} entry
  */
-export function failureText({ state, outcome, detail }) {
+export function failureText({ state, outcome, detail, kind }) {
   if (state === "given_up") return t("sign.given_up");
-  return state === "refused" && outcome !== null ? rejectionText(outcome, detail) : "";
+  return state === "refused" && outcome !== null ? rejectionText(outcome, detail, kind) : "";
 }
 
 /**
  * What an entry that is not recorded yet waits for.
  * @param {OutboxEntry} entry
  */
-export const waitingText = ({ outcome, detail }) =>
-  outcome === null ? t("sign.waits") : `${t("signed.early")} ${rejectionText(outcome, detail)}`;
+export const waitingText = ({ outcome, detail, kind }) =>
+  outcome === null ? t("sign.waits") : `${t("signed.early")} ${rejectionText(outcome, detail, kind)}`;
 
 /** @param {{ entry: OutboxEntry, previous?: OutboxEntry }} props */
 function Standing({ entry, previous }) {
@@ -183,7 +183,9 @@ export function StatementSummary({ statement, children }) {
   const { kind, subject, title, party, version, spelled, opened, sealedFiles } = statement;
   const known = useMemo(() => {
     const photos = (statement.files ?? []).map(({ hash, type, bytes }) => [hex(hash), new Blob([bytes], { type })]);
-    return new Map(/** @type {[string, Blob][]} */ ([...photos, ...(sealedFiles ?? [])]));
+    return new Map(
+      /** @type {[string, Blob | import("./payload.js").NamedFile][]} */ ([...photos, ...(sealedFiles ?? [])]),
+    );
   }, [statement.files, sealedFiles]);
   const record = [t("review.subject"), title ?? (kind.startsWith("registry.") ? participantLabel(subject) : subject)];
   const steps = stepsOf(statement);

@@ -28,8 +28,10 @@ from comity._api.proto import validator_pb2 as wire
 from comity._api.runtime.logs import configure_logs
 from tests.support.access.story import ENVELOPE_KEYS
 from tests.support.browser.console import Computers, settled
+from tests.support.contracts.corridor import make_kz_number, make_ucr
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.local_gateway import LocalGateway, local_gateway
+from tests.support.harnesses.memory_post import AGRO, KZ
 from tests.support.harnesses.signed_chain import registrar_of
 
 COUNTRIES = {"kz-kgd": "KZ", "cn-gacc": "CN"}
@@ -44,6 +46,18 @@ class LocalConsole:
         pool.best_status = lambda: _status_of(self.post)
         pool.streams.submit = self._submit
         gateway.gateway.status_proof = mock.AsyncMock(side_effect=self.post.book.status_proof)
+
+    def declare_for(self, carrier: str, **content: Any) -> str:
+        """Return the UCR of goods that may travel. Their declaration names the carrier, who may therefore read it."""
+        post, number = self.post, next(self.post.numbers)
+        ucr = make_ucr(number)
+        lodging = {"home": "kz-kgd", "partner": "cn-gacc", "carrier": carrier, "content": post.content(30, **content)}
+        post.do("declaration.lodge", AGRO, ucr, lodging)
+        post.do("declaration.register", KZ, ucr)
+        post.do("declaration.accept", KZ, ucr, {"number": make_kz_number(number)})
+        post.do("declaration.release", KZ, ucr)
+        post.recognise(ucr)
+        return ucr
 
     def _submit(self, *request: Any) -> None:
         self.gateway._execute(*request)

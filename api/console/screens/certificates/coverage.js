@@ -3,12 +3,15 @@
 import { getCached, useData } from "../../core/data.js";
 import { decimal, mass } from "../../core/format.js";
 import { ifRefused, subjectPath } from "../../core/gateway.js";
-import { t } from "../../core/i18n.js";
+import { pair, t } from "../../core/i18n.js";
 import { documentNumber } from "../../core/names.js";
 import { Badge, Card, html, RecordLink, Status, stateName, Table } from "../../ui/index.js";
 import { KINDS_PATH, kindTitle, useKinds } from "./kinds.js";
 
 const REFRESH_MS = 5_000;
+// Each row of a list asks for itself.
+const LIST_REFRESH_MS = 60_000;
+const STOPPED = /(suspended|withdrawn|refused)$/;
 
 const pathOf = (collection, subject) => `v1/${collection}/${subjectPath(subject)}/required-documents`;
 
@@ -70,6 +73,18 @@ function rowsOf({ kinds, written_off: taken }) {
   );
   const sound = [...documents.values()].filter(({ id }) => problems.every((problem) => problem.id !== id));
   return [...problems, ...sound].map((row) => ({ ...row, uses: written_off.filter(({ id }) => id === row.id) }));
+}
+
+/** Says in a declaration's row that one of its documents has been stopped. */
+export function StoppedDocuments({ ucr }) {
+  useKinds();
+  const path = pathOf("declarations", ucr);
+  const { data } = useData(path, { load: () => getCached(path, LIST_REFRESH_MS / 2), every_ms: LIST_REFRESH_MS });
+  const lines = (data ? rowsOf(data) : [])
+    .map(({ kind, status, problem }) => ({ kind, state: status ?? problem.cause }))
+    .filter(({ state }) => STOPPED.test(state))
+    .map(({ kind, state }) => pair(kindTitle(kind), stateName("document", state)));
+  return [...new Set(lines)].map((line) => html`<span class="subline text-danger">${line}</span>`);
 }
 
 /** @param {{ collection: "declarations" | "movements", subject: string }} props */

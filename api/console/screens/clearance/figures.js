@@ -7,6 +7,7 @@
 
 import { decimal, mass, money } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { countryName } from "../../core/terms.js";
 import { html, Notice } from "../../ui/index.js";
 import { matchItems } from "./differences.js";
 
@@ -83,6 +84,9 @@ function priceConcerns(before, after) {
   return found.length ? found : [priceConcern(before, after)];
 }
 
+const routeConcern = ({ origin, destination }) =>
+  origin && origin === destination && t("concern.same_country", { country: countryName(origin) });
+
 const sumConcerns = (content) => [invoiceConcern(content), ...massConcerns(content), packagesConcern(content)];
 
 /**
@@ -90,7 +94,7 @@ const sumConcerns = (content) => [invoiceConcern(content), ...massConcerns(conte
  * is about to be signed has been `checked` by the gateway, whose warnings cover its sums.
  */
 export const concernsOf = (content, before, checked = sumConcerns(content)) =>
-  [...checked, ...(before ? priceConcerns(before, content) : [])].filter(Boolean);
+  [routeConcern(content), ...checked, ...(before ? priceConcerns(before, content) : [])].filter(Boolean);
 
 export function Concerns({ content, before, checked = undefined }) {
   const found = concernsOf(content, before, checked);

@@ -161,9 +161,11 @@ export function GoodsTable({ content, name }) {
 }
 
 /** List the files once, since that is logged too. The other side's files may still be on their way. */
+const mayListFiles = (caller) => caller.seesAll || caller.isDeclarant;
+
 function useFiles({ ucr, content, attachments }, caller) {
   const hashes = [...new Set([...(content.attachments ?? []), ...attachments])];
-  const key = hashes.length && (caller.seesAll || caller.isDeclarant) ? `files/${ucr}/${hashes}` : null;
+  const key = hashes.length && mayListFiles(caller) ? `files/${ucr}/${hashes}` : null;
   const isFinal = ({ state }) => state !== "not_copied";
   const load = async () => {
     const fetchAll = async () =>
@@ -191,13 +193,17 @@ export function Documents({ record, content, caller, title = t("field.documents"
     ...cited.map((document) => ({ document, file: fileOf(document) })),
     ...files.filter((file) => !cited.some((document) => fileOf(document) === file)).map((file) => ({ file })),
   ];
+  const isConfidential =
+    !mayListFiles(caller) && (record.content.attachments?.length > 0 || record.attachments.length > 0);
+  const withoutFile = (document) =>
+    isConfidential ? t("documents.confidential") : !hashOf(document) && t("documents.no_file");
   const line = ({ document, file }) => html`
     <li>
       <${Icon} name=${file ? "paperclip" : "file-text"} />
       <span>
         <strong>${document ? documentName(document) : (file.name ?? t("documents.file"))}</strong>
         <span class="small muted">
-          ${[document && file?.name, file?.size_bytes && fileSize(file.size_bytes), file && !file.current && t("documents.other_version"), !file && t("documents.no_file"), file && !file.name && word("document.state", file.state)].filter(Boolean).join(" · ")}
+          ${[document && file?.name, file?.size_bytes && fileSize(file.size_bytes), file && !file.current && t("documents.other_version"), !file && withoutFile(document), file && !file.name && word("document.state", file.state)].filter(Boolean).join(" · ")}
         </span>
       </span>
       ${file?.name && html`<${OpenFile} path="${declarationPath(record.ucr)}/documents/${file.sha256}" name=${file.name} mediaType=${file.media_type} />`}

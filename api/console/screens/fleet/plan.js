@@ -2,7 +2,7 @@
 
 import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
-import { mass, ownCountry, zonedDateTime } from "../../core/format.js";
+import { HOUR_MS, mass, ownCountry, zonedDateTime } from "../../core/format.js";
 import { authorities, get, getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
@@ -33,6 +33,7 @@ import { newReference } from "../lodging/content.js";
 import { CONTAINER_PATTERN, PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { loadDeclarations } from "../lodging/list.js";
 import { FirmField, PLACE_PATTERN, PostField, ROLES_OF_FIELD } from "../records/named-fields.js";
+import { loadRequests } from "./requests.js";
 import { wayOf } from "./trips.js";
 
 const MRN_VALUES = "0123456789A?BCDEFGHIJK?LMNOPQRSTU?VWXYZ";
@@ -275,9 +276,29 @@ export function Plan({ query, caller }) {
   `;
 }
 
+/** Return what may be a slip in a request. A vehicle may well fetch one lot twice, so nothing here refuses it. */
+async function requestConcerns(/** @type {any} */ { vehicle, declarations = [], wanted_ms }, trips) {
+  // A request can be signed without a connection.
+  const requests = await loadRequests("", RECENT_TRIPS).catch(() => []);
+  const open = requests.filter(({ record }) => record.state === "requested");
+  const others = [
+    ...open.map(({ subject, record }) => ({ ...record.terms, name: subject })),
+    ...trips.filter(({ stage }) => stage !== "ended").map((trip) => ({ ...trip, name: trip.mrn })),
+  ];
+  const isSame = (other) => other.vehicle === vehicle && other.declarations?.some((ucr) => declarations.includes(ucr));
+  return [
+    wanted_ms < Date.now() - HOUR_MS && t("request.in_the_past", { time: zonedDateTime(wanted_ms) }),
+    ...others.filter(isSame).map(({ name }) => t("request.repeated", { name })),
+  ].filter(Boolean);
+}
+
+const RequestConcerns = ({ concerns }) =>
+  concerns.length > 0 &&
+  html`<${Notice} tone="warning" title=${t("concern.title")}><ul class="concerns">${concerns.map((text) => html`<li>${text}</li>`)}</ul><//>`;
+
 function RequestForm({ choices: { goods, trips }, caller }) {
   const form = useForm({ load: "goods", driver: "unmanned", departure: caller.authority }, "trip.request/form");
-  const build = (values) => {
+  const build = async (values) => {
     const homes = unique(
       goods.filter(({ ucr }) => values.load === "goods" && values.declarations.includes(ucr)).map(({ home }) => home),
     );
@@ -294,13 +315,14 @@ function RequestForm({ choices: { goods, trips }, caller }) {
       kind: "trip.request",
       subject: newReference(ownCountry()),
       payload,
+      concerns: await requestConcerns(payload, trips),
     };
   };
   const sides = authorities().map(({ name }) => ({ value: name, label: authorityName(name) }));
   const done = () =>
     html`<p>${t("request.sent")}</p><div><${Button} variant="primary" data-follow href=${href("requests")}>${t("requests.title")}<//></div>`;
   return html`
-    <${SignForm} form=${form} kind="trip.request" build=${build} done=${done} cancel=${href("trucks")}>
+    <${SignForm} form=${form} kind="trip.request" build=${build} review=${RequestConcerns} done=${done} cancel=${href("trucks")}>
       <${Load} form=${form} goods=${goods} />
       <${Vehicle} form=${form} trips=${trips} />
       <${Card} title=${t("request.departure")}>

@@ -74,7 +74,7 @@ function Actions({ request, caller }) {
 }
 
 // A network whose authorities have not agreed on the contract has no requests.
-const loadRequests = (post, limit) => getAll("v1/records/trip", "records", { post }, limit).catch(ifRefused([]));
+export const loadRequests = (post, limit) => getAll("v1/records/trip", "records", { post }, limit).catch(ifRefused([]));
 const requestsSource = (post) => ({
   key: query("requests", { post }),
   load: () => loadRequests(post, RECENT_REQUESTS),

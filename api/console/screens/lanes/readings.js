@@ -8,6 +8,7 @@ import { vehicleName } from "../../ui/map.js";
 import { editDistance, MarkedText } from "../movement/characters.js";
 import { MASS_KINDS, openFindings } from "../movement/describe.js";
 import { photoIn } from "../movement/evidence.js";
+import { deviceName } from "../queue/gates.js";
 import { Photo } from "../records/files.js";
 
 const PHOTO_RETRY_MS = 400;
@@ -72,7 +73,7 @@ function marked(name, read, expected) {
 const lines = (values) => (values.length ? values.map((each) => html`<div>${each}</div>`) : "—");
 
 function LivePhoto({ photo: { device, part, reading, sha256 } }) {
-  const caption = [device, ["vehicle", "trailer"].includes(part) ? vehicleName(reading) : reading]
+  const caption = [deviceName(device), ["vehicle", "trailer"].includes(part) ? vehicleName(reading) : reading]
     .filter(Boolean)
     .join(": ");
   return html`<${Photo} path=${`v1/lanes/photos/${sha256}`} retry_ms=${PHOTO_RETRY_MS} caption=${caption} />`;

@@ -180,9 +180,21 @@ function useRefusals(form) {
  * @param {any} [props.before] the content that is replaced
  * @param {any} [props.notice]
  * @param {boolean} [props.sealsAll] it starts from a content whose descriptions or documents are sealed
+ * @param {boolean} [props.keepsTextsSealed] the content that is replaced has sealed descriptions, as the new one will
  * @param {(isSigned: boolean) => void} [props.onSigned]
  */
-function DeclarationForm({ kind, initial, draftName, head, headFields, before, notice, sealsAll, onSigned }) {
+function DeclarationForm({
+  kind,
+  initial,
+  draftName,
+  head,
+  headFields,
+  before,
+  notice,
+  sealsAll,
+  keepsTextsSealed,
+  onSigned,
+}) {
   const form = useForm(initial, draftName);
   const [isSigned, setSigned] = useState(false);
   const { refusal, refuse } = useRefusals(form);
@@ -229,7 +241,8 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
         <${Totals} form=${form} field=${field} />
         <${Terms} form=${form} field=${field} />
         <${Documents} form=${form} field=${field} canSeal=${canSeal} />
-        ${canSeal && !mustSeal && html`<${CheckboxField} form=${form} name="seal_texts" label=${t("lodge.seal_texts")} hint=${t(before ? "lodge.seal_texts.earlier" : "lodge.seal_texts.hint")} />`}
+        ${keepsTextsSealed && html`<${Notice} icon="lock">${t("lodge.seal_texts.kept")}<//>`}
+        ${canSeal && !mustSeal && !keepsTextsSealed && html`<${CheckboxField} form=${form} name="seal_texts" label=${t("lodge.seal_texts")} hint=${t(before ? "lodge.seal_texts.earlier" : "lodge.seal_texts.hint")} />`}
         ${!canSeal && html`<${CheckboxField} form=${form} name="leave_open" label=${t("lodge.leave_open")} hint=${t("lodge.leave_open.hint")} />`}
       <//>
     </div>
@@ -298,6 +311,8 @@ export function Copy({ params: [ucr = ""], caller }) {
   `;
 }
 
+const hasSealedTexts = ({ sealsAll, record }) => sealsAll && !record.content.goods?.some((item) => item.description);
+
 const presentValues = ({ record: { ucr, home, partner }, content }) => ({
   subject: ucr,
   home,
@@ -311,7 +326,7 @@ export function Amend({ params: [ucr = ""] }) {
     html`<${TextField} form=${form} name="reason" label=${t("lodge.reason")} hint=${t("form.lasting")} maxLength=${200} />`;
   const form = (present) => html`
     <${DeclarationForm} kind=${AMEND} initial=${presentValues(present)} draftName="${AMEND}/${ucr}/${present.record.version}"
-      head=${(values) => ({ reason: values.reason })} headFields=${reason} before=${present.content} notice=${incomplete(present)} />
+      head=${(values) => ({ reason: values.reason })} headFields=${reason} before=${present.content} keepsTextsSealed=${hasSealedTexts(present)} notice=${incomplete(present)} />
   `;
   return html`
     <${Page} title=${t("declaration.do.request_amendment")} subtitle=${t("lodge.amend.about")} back=${backTo(ucr)}>
@@ -342,7 +357,7 @@ export function Correct({ params: [ucr = "", occasion] }) {
         : html`<${TextField} form=${form} name="note" label=${t("field.note")} hint=${t("form.lasting")} optional maxLength=${200} />`;
     return html`
       <${DeclarationForm} kind=${kind} initial=${presentValues(present)} draftName="${kind}/${ucr}/${version}"
-        head=${head} headFields=${headFields} before=${present.content} notice=${incomplete(present)} />
+        head=${head} headFields=${headFields} before=${present.content} keepsTextsSealed=${hasSealedTexts(present)} notice=${incomplete(present)} />
     `;
   };
   return html`

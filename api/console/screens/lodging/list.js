@@ -21,6 +21,7 @@ import {
   Tabs,
 } from "../../ui/index.js";
 import { PostPicker } from "../../ui/post.js";
+import { StoppedDocuments } from "../certificates/coverage.js";
 import { refusedTrucks } from "../clearance/import-steps.js";
 import { ExportWarning } from "../clearance/trucks.js";
 
@@ -56,6 +57,7 @@ export function DeclarationTable({ rows, caller, limit = Number.POSITIVE_INFINIT
       ${row.amendment && html`<${Badge} tone="warning">${t("declarations.amending")}<//>`}
     </div>
     <${ExportWarning} record=${row} />
+    ${caller.isDeclarant && html`<${StoppedDocuments} ucr=${row.ucr} />`}
   `;
   const copy = ({ ucr }) =>
     html`<${Button} small variant="quiet" icon="copy" href=${href("copy", ucr)}>${t("lodge.copy")}<//>`;

@@ -44,7 +44,8 @@ async function withFiles(content, { subject, original, lists = [], content: { do
   const attach = async (file) => {
     const sealed = await sealFile(subject, file);
     result.attachments = [...(result.attachments ?? []), { hex: sealed.sha256 }];
-    files.push([sealed.sha256, file]);
+    // A document that is sealed itself names its readable file.
+    files.push([sealed.sha256, file], [sealed.plain_sha256, file]);
     return sealed;
   };
   for (const [at, { file }] of documents.entries()) {
@@ -54,6 +55,16 @@ async function withFiles(content, { subject, original, lists = [], content: { do
   if (original)
     result.original = { format: "wco", ...result.original, sha256: { hex: (await attach(original)).sha256 } };
   return { open: result, files };
+}
+
+/** Return the name and size behind each hash of the files that a declaration has already, as far as they are known. */
+async function earlierFiles(ucr) {
+  const { files } = await get(`v1/declarations/${subjectPath(ucr)}/documents`).catch(ifRefused({ files: [] }));
+  return files
+    .filter(({ name }) => name)
+    .flatMap(({ sha256, plain_sha256, name, size_bytes: size }) =>
+      [sha256, plain_sha256].map((hash) => [hash, { name, size }]),
+    );
 }
 
 /** A problem's path as the name of a field: `content.goods[2].hs` is `content.goods.2.hs`. */
@@ -94,7 +105,7 @@ export async function sealedStatement(kind, head, values, refuse) {
     content: opened,
     sealed,
     warnings,
-    sealedFiles: files,
+    sealedFiles: [...(kind !== LODGE && checked.attachments ? await earlierFiles(subject) : []), ...files],
     coverage,
   };
 }

@@ -27,10 +27,13 @@ export function detailText(detail) {
   return names.every(prefixOf) ? names.map((name) => t(`${prefixOf(name)}.${name}`)).join("; ") : reasonText(detail);
 }
 
+/** A device's name is its operator's choice, so only the usual ones have a translation. */
+export const deviceName = (device) => (hasWord(`gate.device.${device}`) ? t(`gate.device.${device}`) : device);
+
 export function gateTitle({ why, device }) {
   if (!device) return word("gate.why", why);
   if (device === "sensors") return t("gate.sensors_wrong");
-  return pair(hasWord(`gate.device.${device}`) ? t(`gate.device.${device}`) : device, word("gate.why", why));
+  return pair(deviceName(device), word("gate.why", why));
 }
 
 export const isAlarm = ({ why }) => why === "alarm";

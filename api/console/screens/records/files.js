@@ -3,7 +3,7 @@
 import { cached, recall, useData } from "../../core/data.js";
 import { fetchFile, openPdf, saveBlob } from "../../core/files.js";
 import { getBlob } from "../../core/gateway.js";
-import { t } from "../../core/i18n.js";
+import { pair, t } from "../../core/i18n.js";
 import { ActionButton, Button, Dialog, html, Icon } from "../../ui/index.js";
 import { useEffect, useMemo, useState } from "../../vendor/hooks.js";
 
@@ -55,13 +55,21 @@ export function Photo({
 }) {
   const [isOpen, setOpen] = useState(false);
   const load = () => cached(path, () => getBlob(path), Infinity);
-  const { data: blob } = useData(path, { load, every_ms: recall(path) ? 0 : retry_ms });
+  // For a photo that a statement names, the gateway tells one that is still to come from one that will never be given.
+  const [refusedPath, setRefusedPath] = useState("");
+  const isRefused = refusedPath === path;
+  const { data: blob, error } = useData(isRefused ? null : path, { load, every_ms: recall(path) ? 0 : retry_ms });
+  useEffect(() => {
+    if (statement && error?.code === "not_found") setRefusedPath(path);
+  }, [error]);
+  const absence =
+    !blob && (isRefused || error) && t(isRefused ? "movement.photo.unavailable" : "movement.photo.elsewhere");
   const url = useObjectUrl(blob);
   const picture = url
     ? html`<button type="button" aria-label=${caption} onClick=${() => setOpen(true)}><img src=${url} alt="" /></button>`
-    : html`<span class="photo-missing" title=${t("movement.photo.elsewhere")}><${Icon} name="camera" /></span>`;
+    : html`<span class="photo-missing"><${Icon} name="camera" /></span>`;
   return html`
-    <figure class="photo">${picture}<figcaption>${caption}</figcaption></figure>
+    <figure class="photo">${picture}<figcaption>${absence ? pair(caption, absence) : caption}</figcaption></figure>
     ${isOpen && html`<${Viewer} blob=${blob} name=${caption} onClose=${() => setOpen(false)} />`}
   `;
 }

@@ -131,7 +131,7 @@ function Layout({ view, action, part, caller, reload }) {
   return html`
     <div class="record">
       <div class="record-decision stack">${decision}</div>
-      <div class="record-body stack"><${Body} view=${view} caller=${caller} /></div>
+      <div class="record-body stack"><${Body} view=${view} caller=${caller} action=${action} /></div>
       <div class="record-side stack">
         ${Side && html`<${Side} view=${view} caller=${caller} />`}
         ${view.history.length > 0 && html`<${History} history=${view.history} notes=${view.record.notes ?? []} />`}

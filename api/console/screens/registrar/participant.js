@@ -164,7 +164,7 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
     (event) =>
       !ELSEWHERE.includes(event) &&
       (!["assign_steps", "assign_post"].includes(event) || record.roles.includes("terminal")) &&
-      (event !== "require_steps" || record.roles.includes("customs.registrar")),
+      (!["require_steps", "strike_basis"].includes(event) || record.roles.includes("customs.registrar")),
   );
   const hasWithdrawnKey = record.keys.some(({ state }) => state === "revoked" || state === "suspended");
   const isInDoubt = hasWithdrawnKey || record.notes?.some(({ result }) => result === "findings");

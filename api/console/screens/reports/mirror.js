@@ -51,7 +51,7 @@ const headingTitle = (row) => [row.heading !== SEVERAL && row.heading, headingNa
 const countedHref = ({ month, to, heading, home, partner, transit }, amount) =>
   withQuery(href("counted", month, heading || "all", home || "all", partner || "all", amount), { to, transit });
 
-function Figures({ figures, transit }) {
+function Figures({ figures, months, transit }) {
   const address = (row, amount) => countedHref({ ...row, transit }, amount);
   const mass = (name, tone) => ({
     title: t("statistics.in_tonnes", { what: t(`mirror.${name}`) }),
@@ -81,7 +81,7 @@ function Figures({ figures, transit }) {
   const rows = figures.toSorted(
     (one, other) => other.month.localeCompare(one.month) || other.declared_g - one.declared_g,
   );
-  return html`<${Table} label=${t("mirror.title")} csv=${withPost("mirror-statistics")} columns=${columns} rows=${rows} rowTone=${(row) => row.contested_g > 0 && "danger"} />`;
+  return html`<${Table} label=${t("mirror.title")} csv=${withPost(`mirror-statistics-${months[0]}-${months.at(-1)}`)} columns=${columns} rows=${rows} rowTone=${(row) => row.contested_g > 0 && "danger"} />`;
 }
 
 /** By month, or by the heaviest headings if only one month has figures. */
@@ -118,7 +118,7 @@ function Report({ figures, months, transit, scope }) {
       <${Stat} label=${t("mirror.imported_g")} href=${address("imported_g")} value=${total("imported_g") ? tonnes(total("imported_g")) : "—"} note=${t("mirror.against", { mass: tonnes(total("compared_g")) })} />
     </div>
     <${Bars} figures=${figures} months=${months} />
-    <${Card} flush><${Figures} figures=${figures} transit=${transit} /><//>
+    <${Card} flush><${Figures} figures=${figures} months=${months} transit=${transit} /><//>
   `;
 }
 

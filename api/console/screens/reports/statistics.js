@@ -29,6 +29,7 @@ import {
 const DEFAULT_DAYS = 30;
 const REFRESH_MS = 60_000;
 const PASSAGES_PAGE = 200;
+const fileName = (name, period, post) => withPost(`${name}-${period.from}-${period.to}`, post);
 const noFigures = () => html`<${Empty} icon="chart-column" title=${t("figures.empty")}>${t("period.advice")}<//>`;
 
 /** The list begins at the truck whose time the percentile is (nearest rank). */
@@ -37,7 +38,7 @@ function passagesHref({ interval, side, post, all, report }, percentile) {
   return href("passages", interval, side, post, report.from, report.to, report.utc_offset_min ?? 0, report.size, skip);
 }
 
-function Intervals({ figures }) {
+function Intervals({ figures, period }) {
   const post = usePost();
   const time = (title, name, percentile) => ({
     title: t("statistics.in_minutes", { what: t(title) }),
@@ -58,7 +59,7 @@ function Intervals({ figures }) {
     time("post.p95", "p95_ms", 95),
     time("post.max", "max_ms", 100),
   ];
-  return html`<${Table} label=${t("statistics.intervals")} csv=${withPost("waiting-times")} columns=${columns} rows=${figures} empty=${noFigures()} />`;
+  return html`<${Table} label=${t("statistics.intervals")} csv=${fileName("waiting-times", period)} columns=${columns} rows=${figures} empty=${noFigures()} />`;
 }
 
 const dayColumn = (dayOf) => ({
@@ -70,7 +71,7 @@ const dayColumn = (dayOf) => ({
 });
 
 /** The trucks that each post admitted, by day. */
-function Admitted({ traffic }) {
+function Admitted({ traffic, period }) {
   const columns = [
     dayColumn(({ day }) => day),
     { title: t("movement.route"), value: wayOf },
@@ -83,10 +84,10 @@ function Admitted({ traffic }) {
       total: number(traffic.mass_g / 1e6, 1),
     },
   ];
-  return html`<${Table} label=${t("statistics.admitted")} csv=${withPost("admitted")} columns=${columns} rows=${traffic.by_post.toReversed()} pageSize=${14} empty=${noFigures()} />`;
+  return html`<${Table} label=${t("statistics.admitted")} csv=${fileName("admitted", period)} columns=${columns} rows=${traffic.by_post.toReversed()} pageSize=${14} empty=${noFigures()} />`;
 }
 
-function Days({ figures }) {
+function Days({ figures, period }) {
   const rows = [...Map.groupBy(figures, ({ day }) => day)].reverse();
   const column = (title, keep, value, digits) => ({
     title,
@@ -107,7 +108,7 @@ function Days({ figures }) {
     ...authorities().map(({ name }) => mass(directionName(name), ({ departure }) => departure === name)),
     mass(t("table.total"), () => true),
   ];
-  return html`<${Table} label=${t("statistics.days")} csv=${withPost("traffic")} columns=${columns} rows=${rows} pageSize=${14} empty=${noFigures()} />`;
+  return html`<${Table} label=${t("statistics.days")} csv=${fileName("traffic", period)} columns=${columns} rows=${rows} pageSize=${14} empty=${noFigures()} />`;
 }
 
 export const preloadStatistics = ({ query }) => preloadFigures(periodOf(query, DEFAULT_DAYS));
@@ -138,13 +139,13 @@ export function Statistics({ query }) {
         <//>
       </div>
       <${Card} id="intervals" title=${t("statistics.intervals")} flush>
-        <${Loaded} result=${dwell}>${(figures) => html`<${Intervals} figures=${figures} />`}<//>
+        <${Loaded} result=${dwell}>${(figures) => html`<${Intervals} period=${period} figures=${figures} />`}<//>
       <//>
       <${Card} id="days" title=${t("statistics.days")} flush>
-        <${Loaded} result=${traffic}>${({ figures }) => html`<${Days} figures=${figures} />`}<//>
+        <${Loaded} result=${traffic}>${({ figures }) => html`<${Days} period=${period} figures=${figures} />`}<//>
       <//>
       <${Card} id="admitted" title=${t("statistics.admitted")} flush>
-        <${Loaded} result=${traffic}>${(found) => html`<${Admitted} traffic=${found} />`}<//>
+        <${Loaded} result=${traffic}>${(found) => html`<${Admitted} period=${period} traffic=${found} />`}<//>
       <//>
     <//>
   `;
@@ -195,7 +196,7 @@ export function Passages({ params }) {
         ${skip > 0 && startingAt(0, t("statistics.from_longest"))}
       </div>
       <${Card} flush>
-        <${Table} label=${t("passages.open")} csv=${withPost("passages", post)} loadAll=${loadAll} columns=${columns} rows=${rows} empty=${noFigures()}
+        <${Table} label=${t("passages.open")} csv=${fileName("passages", report, post)} loadAll=${loadAll} columns=${columns} rows=${rows} empty=${noFigures()}
           more=${skip + rows.length < count && startingAt(skip + rows.length, t("list.next"))} />
       <//>
     `;

@@ -18,14 +18,18 @@ const tares = ({ entries }) =>
 const allowance = ({ condition, allowance_g }) => `${t(`value.condition.${condition}`)}, ${mass(allowance_g)}`;
 const officers = (ids) => ids.filter(Boolean).map((id) => html`<div>${participantName(id)}</div>`);
 
-function Entries({ view: { record } }) {
+function Entries({ view: { record }, caller, action }) {
+  // A second officer's own reading checks nothing if it can be copied from the proposal.
+  const isHidden = (entry) =>
+    action === "equipment.attest" && entry.authority === caller.authority && !entry.attested_by;
+  const shown = (text) => (entry) => (isHidden(entry) ? t("scales.hidden") : text(entry));
   const columns = [
     { title: t("network.side"), value: ({ authority }) => authorityName(authority) },
     { title: t("field.state"), value: standing },
-    { title: t("field.tare_g"), value: ({ tare_g }) => mass(tare_g) },
+    { title: t("field.tare_g"), value: shown(({ tare_g }) => mass(tare_g)) },
     {
       title: t(record.subject.includes("/") ? "field.tag" : "field.type"),
-      value: ({ tag, type }) => tag || type || "—",
+      value: shown(({ tag, type }) => tag || type || "—"),
     },
     { title: t("scales.signed_by"), cell: (each) => officers([each.proposed_by, each.attested_by, each.adopted_by]) },
   ];
