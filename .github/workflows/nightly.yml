@@ -30,6 +30,7 @@ jobs:
           - api
           - console
           - traders
+          - forms
           - freight
           - screens
           - validator
