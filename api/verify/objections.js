@@ -4,17 +4,13 @@ import { decode } from "./cbor.js";
 import { possiblyRefuses } from "./imports.js";
 import { crossedAt, lastHandover } from "./legs.js";
 import { classified } from "./remarks.js";
-import { FREEING, FREEING_PREFIX, POSSIBLY_REFUSING, REASONS_ARE_RECORDED } from "./tables.js";
+import { FREEING, FREEING_PREFIX, RECORDED_PREDECESSOR } from "./tables.js";
 import { named } from "./timeline.js";
 
 const MAX_ROW_BYTES = 1024;
 
 // An export lists only its latest exits, so it cannot show this of an earlier one.
 export const haveEndedAbroad = ({ exitedTrucks }, mrns) => mrns.every((mrn) => exitedTrucks.includes(mrn));
-
-// An import keeps only the time of its last step, so a refusing procedure that has moved on may be of any age.
-const refusedSince = ({ state, procedure, since_ms }) =>
-  state !== "released" && POSSIBLY_REFUSING.includes(procedure) ? 0 : since_ms;
 
 // Return who has freed a truck from the objections up to this number, or nobody.
 function signerFor(freeing, number, handover_ms) {
@@ -34,11 +30,11 @@ export function* ofObjections({ mrn, timeline }, record, states) {
 
   // Each cause has the number of the objection that a freeing must cover. Any freeing covers the number 0.
   const numbers = new Map();
-  const isClearedByTime = (refusal) => handover_ms < refusedSince(refusal) && !predecessors.length;
+  const isClearedByTime = (refusal) => handover_ms < refusal.since_ms && !predecessors.length;
   if (!refusals.every((each) => isClearedByTime(each) && haveEndedAbroad(record, each.movements)))
     numbers.set("refusal", freeing.last_refusal ?? 0);
   for (const [ucr, number] of objections) if (ucr === record.ucr) numbers.set("earlier", number);
-  if (predecessors.length && !predecessors.includes(REASONS_ARE_RECORDED)) numbers.set("return", 0);
+  if (predecessors.length && !predecessors.includes(RECORDED_PREDECESSOR)) numbers.set("return", 0);
 
   const unanswered = [...numbers].filter(([, number]) => !signerFor(freeing, number, handover_ms));
   for (const [cause] of unanswered) yield* classified("objection", cause, record.ucr);

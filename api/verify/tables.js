@@ -1096,7 +1096,7 @@ export const FREEING = [
 
 export const FREEING_PREFIX = "freeing/";
 
-export const REASONS_ARE_RECORDED = 4294967296;
+export const RECORDED_PREDECESSOR = 4294967296;
 
 export const RECOGNITION = [
   "state",

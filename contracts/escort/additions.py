@@ -144,9 +144,10 @@ class Additions(NamedTuple):
 
 
 NO_ADDITIONS = Additions()
-# A handover under version 12 adds this to `predecessors`, because `objections` then says whether they had a cause. No
-# `trip_tag` is so large. A field of its own would make older verifiers refuse every truck that follows a breakdown.
-REASONS_ARE_RECORDED = 2**32
+# A handover under version 12 adds this to `predecessors` if a trip was given up or refused before it. Objections then
+# show whether a given-up trip had a cause. No `trip_tag` is so large. A field of its own would make older verifiers
+# refuse every truck that follows a breakdown.
+RECORDED_PREDECESSOR = 2**32
 
 
 ENTRY_TYPES: dict[str, Any] = {

@@ -8,9 +8,9 @@ has a task, and the certificate names the signer. No barrier shuts for this doub
 
 | the objection | the trucks in doubt |
 | --- | --- |
-| a refusal names a truck | all others, unless they provably crossed before it, followed no given-up trip, and the refused ones have ended abroad |
+| a refusal names a truck | all others, but not earlier ones that followed no mishap, once it has ended abroad |
 | a started trip is turned away, is sent home or leaves goods behind | those handed over later |
-| at a handover, a document named for the goods is stopped, has findings, or awaits a result unused | that one, and later ones |
+| at a handover, a document is stopped, has findings, or is unused and awaits a result | from that one on |
 
 The reasons `vehicle_fault`, `equipment_fault`, `outage`, `data_error` and `checked` are no objections, unless the
 trip has findings. Trips given up before `escort` 12 always count.
@@ -20,13 +20,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from comity._contracts.declaration.additions import RELEASED, ImportDeclaration
 from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.objections import Freeing, refused_trucks
-from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING, procedure_of
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.account import last_handover
-from comity._contracts.escort.additions import REASONS_ARE_RECORDED
+from comity._contracts.escort.additions import RECORDED_PREDECESSOR
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.verdict.crossing import crossing_time_ms
@@ -65,21 +63,15 @@ def _doubts(movement: Movement, export: Declaration, crossed_ms: int, freeing: F
     """Yield each cause, with the number of the objection that a freeing must cover. Any freeing covers the number 0."""
     additions = timeline_of(movement).supplement.additions
     for refusal in (each for each in export.all_imports if each.movements and possibly_refuses(each)):
-        is_cleared_by_time = crossed_ms < _refused_since_ms(refusal) and not additions.predecessors
+        is_cleared_by_time = crossed_ms < refusal.since_ms and not additions.predecessors
         if not (is_cleared_by_time and have_ended_abroad(export, refusal.movements or ())):
             yield "refusal", freeing.last_refusal
             break
     for each in additions.objections:
         if each.ucr == export.ucr:
             yield "earlier", each.number
-    if additions.predecessors and REASONS_ARE_RECORDED not in additions.predecessors:
+    if additions.predecessors and RECORDED_PREDECESSOR not in additions.predecessors:
         yield "return", 0
-
-
-def _refused_since_ms(refusal: ImportDeclaration) -> int:
-    """An import keeps only the time of its last step, so a refusing procedure that has moved on may be of any age."""
-    has_moved_on = refusal.state != RELEASED and procedure_of(refusal) in POSSIBLY_REFUSING
-    return 0 if has_moved_on else refusal.since_ms
 
 
 def is_in_doubt(movement: Movement, export: Declaration, freeing: Freeing) -> bool:

@@ -25,7 +25,7 @@ from comity._contracts.declaration.procedure_marks import (
     RETURN_CODE,
 )
 from comity._contracts.declaration.record import Recognition
-from comity._contracts.escort.additions import REASONS_ARE_RECORDED
+from comity._contracts.escort.additions import RECORDED_PREDECESSOR
 from comity._contracts.escort.alarms import ALARM_PREFIX
 from comity._contracts.escort.encoding import PROGRESS_NAMES
 from comity._contracts.escort.incidents import INCIDENTS
@@ -153,7 +153,7 @@ def tables_js() -> str:
         "IMPORT": record_shapes.stored_names(additions.ImportDeclaration),
         "FREEING": list(Freeing._fields),
         "FREEING_PREFIX": FREEING_PREFIX,
-        "REASONS_ARE_RECORDED": REASONS_ARE_RECORDED,
+        "RECORDED_PREDECESSOR": RECORDED_PREDECESSOR,
         "RECOGNITION": record_shapes.stored_names(Recognition),
         "RECORD_SHAPES": record_shapes.SHAPES,
         "STORED_REFUSAL": additions.STORED_REFUSAL,

@@ -10,7 +10,7 @@ from comity._contracts.declaration import objections
 from comity._contracts.declaration.given_up_trips import given_up_trips
 from comity._contracts.declaration.required_documents import declared_goods, direction_of
 from comity._contracts.escort.account import last_handover
-from comity._contracts.escort.additions import REASONS_ARE_RECORDED, OpenObjection
+from comity._contracts.escort.additions import RECORDED_PREDECESSOR, OpenObjection
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.timeline import ABOARD, PLANNED, RETURNED, TAKEN_OFF
@@ -75,8 +75,10 @@ def store_open_objections(draft: MovementDraft) -> None:
             objections.take_over_objections(draft.working, ucr)
             others = (each for each in draft.additions.objections if each.ucr != ucr)
             draft.amend_additions(objections=(*others, OpenObjection(ucr, listed[-1].number)))
-    if ucrs and draft.additions.predecessors:
-        draft.amend_additions(predecessors=tuple(sorted({*draft.additions.predecessors, REASONS_ARE_RECORDED})))
+    # A refusal keeps only the time of its last step, so the verdict could not tell later that it came first.
+    follows_refusal = any(objections.refused_trucks(draft.declaration(ucr)) - {draft.plan.mrn} for ucr in ucrs)
+    if follows_refusal or (ucrs and draft.additions.predecessors):
+        draft.amend_additions(predecessors=tuple(sorted({*draft.additions.predecessors, RECORDED_PREDECESSOR})))
 
 
 def _record_stopped_documents(draft: MovementDraft, ucr: str) -> None:
