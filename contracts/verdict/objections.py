@@ -8,7 +8,7 @@ has a task, and the certificate names the signer. No barrier shuts for this doub
 
 | the objection | the trucks in doubt |
 | --- | --- |
-| a refusal names a truck | all others, but not earlier ones that followed no mishap, once it has ended abroad |
+| a refusal names a truck | all others, except those that crossed before any mishap, once it has ended abroad |
 | a started trip is turned away, is sent home or leaves goods behind | those handed over later |
 | at a handover, a document is stopped, has findings, or is unused and awaits a result | from that one on |
 

@@ -53,6 +53,7 @@ def files(tmp_path_factory):
         return SimpleNamespace(chain=chain, size=chain.size, note=post.note)
 
     # The choice of a file's tag would read the record, as only the later release can.
+    @patch("comity._contracts.proofs.certificate._needs_format_6", lambda _: False)
     @patch("comity._contracts.proofs.certificate._needs_format_5", lambda _: True)
     def certificate(book, changes):
         def proven(key):

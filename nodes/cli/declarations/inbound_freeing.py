@@ -8,6 +8,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.http import NotFound
 from comity._contracts.declaration.objections import FREE_TRUCKS
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import (
@@ -67,11 +68,16 @@ def free(
     """
     if handover is not None and objections is None:
         raise click.UsageError("give --objections with --handover, or leave both out to be asked")
+    if objections is not None and handover is None and not close:
+        raise click.UsageError("give --handover or --close with --objections, or leave it out to be asked")
     ucr = typed_ucr(ucr) or ucr
     with open_client(gateway, signer, key) as client:
         require_contract_versions(client, FREE_TRUCKS)
         if objections is None:
-            review = client._objections(ucr)
+            try:
+                review = client._objections(ucr)
+            except NotFound:
+                stop(f"{signer} sees no declaration with the UCR {ucr}", EXIT_FAILED)
             _show(review)
             if not review["open"]:
                 stop(f"{ucr} has no open objection", EXIT_FAILED)

@@ -50,3 +50,17 @@ def test_an_export_without_an_objection_is_not_signed(post):
 
     assert done.exit_code == 1
     assert "has no open objection" in done.stderr
+
+
+def test_a_count_alone_asks_for_the_handover(post):
+    done = run("free", post.declare(), "--objections", "1")
+
+    assert done.exit_code == 2
+    assert "give --handover or --close" in done.stderr
+
+
+def test_an_unknown_export_is_named(post):
+    done = run("free", "6KZ123456789012NONE")
+
+    assert done.exit_code == 1
+    assert "no declaration with the UCR 6KZ123456789012NONE" in done.stderr

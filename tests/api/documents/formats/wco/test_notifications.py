@@ -205,6 +205,7 @@ def test_the_table_has_exactly_one_row_for_each_authority_decision() -> None:
         "attach",
         "note",
         "retract_note",
+        "free_trucks",
     }
     assert set(ROWS) <= events
 
