@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.proofs.certificate import parse_certificate
-from comity.verify import audit, verify
+from comity.verify import Context, audit, verify, verify_file
 from tests.support.contracts.customs import colleague
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import crossing_certificate
@@ -364,6 +364,7 @@ def test_only_a_doubt_that_the_last_release_would_miss_gets_the_new_tag():
     free(post, ucr)
 
     assert in_doubt.timeline_tag == "comity.crossing.v6"
+    assert verify_file(in_doubt.encode(), "", Context(POLICY, post.now_ms)).holds
     assert verify(replace(in_doubt, timeline_tag="comity.crossing.v3").encode(), POLICY).in_order == "not_yet"
     for each in (refused, mrn):
         assert parse_certificate(crossing_certificate(post, each)).timeline_tag == "comity.crossing.v3"
