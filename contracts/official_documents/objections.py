@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator
+from collections.abc import Iterator, Sequence
 
 from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.working_set import WorkingSet
@@ -57,21 +57,23 @@ def is_objected_to(working: WorkingSet, document: str) -> bool:
     return any(map(has_open_note, chain)) or any(map(stopping_sides, chain[-1:]))
 
 
-def adverse_decisions(working: WorkingSet, document: str, used: Container[str]) -> Iterator[str]:
-    """Yield a distinct text for each stop or findings that stand. Only a recognised replacement ends a stop.
+# Each of the following takes a document with its replacements, oldest first, and yields a distinct text for each fact.
 
-    An awaited result counts too, unless the truck has `used` the document, so that its verdict will follow the result.
-    """
-    is_superseded = False
-    chain = with_replacements(working, document, None)
-    is_used = any(each in used for each in chain)
-    for record in filter(None, reversed(chain.values())):
-        if record.notes:
-            yield from (statement.hex() for statement in _open_findings(record).values())
-            awaited = (note for note in notes_of(record.notes) if note.status == "pending" and not is_used)
-            yield from (note.statement.hex() for note in awaited)
+
+def standing_findings(chain: Sequence[OfficialDocument]) -> Iterator[str]:
+    return (statement.hex() for record in chain for statement in _open_findings(record).values())
+
+
+def awaited_results(chain: Sequence[OfficialDocument]) -> Iterator[str]:
+    return (note.statement.hex() for record in chain for note in notes_of(record.notes) if note.status == "pending")
+
+
+def standing_stops(chain: Sequence[OfficialDocument]) -> Iterator[str]:
+    """Only a recognised replacement ends a stop."""
+    for record in reversed(chain):
         decisions = (each for each in reversed(record.history) if each[1] not in (EXPIRED, REPLACED))
         decided_ms, standing = next(decisions, (0, IN_FORCE))
-        if standing not in (IN_FORCE, AWAITING_RECOGNITION) and not is_superseded:
+        if standing not in (IN_FORCE, AWAITING_RECOGNITION):
             yield f"{record.subject} {decided_ms}"
-        is_superseded = is_superseded or record.recognition == RECOGNISED
+        if record.recognition == RECOGNISED:
+            return

@@ -99,14 +99,17 @@ def frees_further_trucks(handover_time: HandoverTime) -> Guard:
 def _with_note(ctx: Context, record: Declaration) -> Declaration:
     """Replace the note of the previous freeing, so that a long lot's freeings push out no remark."""
     if len(record.notes) < MAX_NOTES_KEPT:  # a full list must stay full, because it may have lost an adverse note
-        others = (each for each in record.notes if not (_is_plain_reference(each) and each.text.startswith(_FREED)))
+        others = (each for each in record.notes if not _is_of_freeing(each, record))
         record = record.with_additions(notes=tuple(others))
     freed = "until the next objection" if ctx.payload.get("close") else f"up to {ctx.payload['handover']}"
     return with_reference(ctx, record, _FREED + freed)
 
 
-def _is_plain_reference(note: Note) -> bool:
-    return note.kind == "reference" and not (note.result or note.status or note.sha256 or note.record or note.settles)
+def _is_of_freeing(note: Note, record: Declaration) -> bool:
+    says_more = note.result or note.status or note.sha256 or note.record or note.settles
+    return (
+        (note.kind, note.authority) == ("reference", record.partner) and note.text.startswith(_FREED) and not says_more
+    )
 
 
 def freeing_trucks(handover_time: HandoverTime) -> Effect:

@@ -6,8 +6,11 @@ the latest objection itself, where no holder can strip it. The verdict reads ref
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from comity._contracts.declaration import objections
 from comity._contracts.declaration.given_up_trips import given_up_trips
+from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.required_documents import declared_goods, direction_of
 from comity._contracts.escort.account import last_handover
 from comity._contracts.escort.additions import RECORDED_PREDECESSOR, OpenObjection
@@ -17,7 +20,13 @@ from comity._contracts.escort.timeline import ABOARD, PLANNED, RETURNED, TAKEN_O
 from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.official_documents.coverage import Matcher
 from comity._contracts.official_documents.indexes import ISSUED_KEY
-from comity._contracts.official_documents.objections import adverse_decisions
+from comity._contracts.official_documents.objections import (
+    awaited_results,
+    standing_findings,
+    standing_stops,
+    stopping_sides,
+)
+from comity._contracts.official_documents.record import with_replacements
 from comity._contracts.official_documents.write_offs import movement_documents, totals
 
 # These say nothing against the goods. `checked` says expressly that there is no objection.
@@ -44,6 +53,14 @@ def record_returned_goods(draft: MovementDraft) -> None:
         objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code or "")
 
 
+def record_late_findings(draft: MovementDraft) -> None:
+    """Record an objection if findings are noted on a trip that has already left its goods at home."""
+    if draft.event == "note" and draft.payload.get("result") == "findings":
+        for ucr in (lot.ucr for lot in draft.timeline.lots):
+            if draft.plan.mrn in given_up_trips(draft.working, ucr):
+                objections.record_objection(draft.working, ucr, objections.SENT_HOME, draft.plan.mrn)
+
+
 def _has_findings(draft: MovementDraft) -> bool:
     """One side's technical reason must not hide what the other side has noted."""
     return any(note.result == "findings" and note.status != RETRACTED for note in draft.timeline.notes)
@@ -68,6 +85,9 @@ def store_open_objections(draft: MovementDraft) -> None:
     if last_handover(draft.plan, draft.timeline) == last_handover(draft.plan, draft.before):
         known = {lot.ucr for lot in draft.before.lots}
         ucrs = [ucr for ucr in ucrs if ucr not in known]
+    # A refusal keeps only the time of its last step, so the verdict could not tell later that it came first.
+    elif draft.additions.predecessors or any(_may_be_refused(draft, ucr) for ucr in ucrs):
+        draft.amend_additions(predecessors=tuple(sorted({*draft.additions.predecessors, RECORDED_PREDECESSOR})))
     for ucr in ucrs:
         _record_stopped_documents(draft, ucr)
         listed = objections.load_objections(draft.working, ucr).listed
@@ -75,25 +95,37 @@ def store_open_objections(draft: MovementDraft) -> None:
             objections.take_over_objections(draft.working, ucr)
             others = (each for each in draft.additions.objections if each.ucr != ucr)
             draft.amend_additions(objections=(*others, OpenObjection(ucr, listed[-1].number)))
-    # A refusal keeps only the time of its last step, so the verdict could not tell later that it came first.
-    follows_refusal = any(objections.refused_trucks(draft.declaration(ucr)) - {draft.plan.mrn} for ucr in ucrs)
-    if follows_refusal or (ucrs and draft.additions.predecessors):
-        draft.amend_additions(predecessors=tuple(sorted({*draft.additions.predecessors, RECORDED_PREDECESSOR})))
+
+
+def _may_be_refused(draft: MovementDraft, ucr: str) -> bool:
+    return any(map(possibly_refuses, draft.declaration(ucr).all_imports))
 
 
 def _record_stopped_documents(draft: MovementDraft, ucr: str) -> None:
-    """Record an objection if a document has a stop or findings that no earlier handover of the export has seen."""
+    """Record an objection if something stands against a document that no earlier handover of the export has seen."""
     working = draft.working
     if working.row(ISSUED_KEY) is None:
         return
-    export = draft.declaration(ucr)
-    goods = declared_goods(ucr, export.declarant, export.content)
-    trips = (draft.plan.mrn, *given_up_trips(working, ucr))
-    used = totals(working, movement_documents(working, draft.plan.mrn))
-    decisions: set[str] = set()
-    for document in Matcher(working, direction_of(export), draft.time_ms).documents_named_for(goods, trips):
-        decisions.update(adverse_decisions(working, document, used))
+    decisions = set(_decisions_on_documents(draft, ucr))
     key = f"documents/objected/{ucr}"
     if decisions and not decisions.issubset(working.row(key) or ()):
         working.put(key, tuple(sorted(decisions)))
         objections.record_objection(working, ucr, objections.DOCUMENT)
+
+
+def _decisions_on_documents(draft: MovementDraft, ucr: str) -> Iterator[str]:
+    working, mrn = draft.working, draft.plan.mrn
+    export = draft.declaration(ucr)
+    goods = declared_goods(ucr, export.declarant, export.content)
+    trips = (mrn, *given_up_trips(working, ucr))
+    used = totals(working, movement_documents(working, mrn))
+    for name in Matcher(working, direction_of(export), draft.time_ms).documents_named_for(goods, trips):
+        chain = [each for each in with_replacements(working, name, None).values() if each]
+        current = chain[-1]
+        yield from standing_findings(chain)
+        # An issuer withdraws a truck's own certificate as a matter of course when the goods go on another.
+        if current.mrn in ("", mrn) or current.partner in stopping_sides(current):
+            yield from standing_stops(chain)
+        # A truck's verdict follows the results of its own documents, but a spare one would evade them.
+        if current.subject not in used and current.mrn in ("", *trips):
+            yield from awaited_results(chain)

@@ -31,6 +31,7 @@ from comity._contracts.escort.timeline import (
     Lot,
     Timeline,
 )
+from comity._contracts.official_documents.indexes import presented_for_movement
 
 MAX_GIVEN_UP_TRIPS = 64  # for one export
 
@@ -96,7 +97,9 @@ def _list_own_trip(draft: MovementDraft, before: Lot, after: Lot, successors: _S
         return
     named = {each for declared in draft.declaration(after.ucr).all_imports for each in declared.movements or ()}
     # Plans change every day, and the importing side has not seen a truck that never started.
-    if draft.before.phase == PLANNED and mrn not in named:
+    # But it may object to that truck's own certificate, which later handovers find only through this list.
+    has_own_documents = draft.rules.records_objections and presented_for_movement(draft.working, mrn)
+    if draft.before.phase == PLANNED and mrn not in named and not has_own_documents:
         return
     if len(successors) >= MAX_GIVEN_UP_TRIPS:
         del successors[min(successors, key=named.__contains__)]

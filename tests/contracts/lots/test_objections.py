@@ -201,31 +201,64 @@ def test_a_spare_certificate_does_not_evade_an_awaited_result():
     assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
 
 
-@pytest.mark.parametrize("on_another_trip", [False, True])
-def test_a_stopped_certificate_that_names_only_its_truck_counts(on_another_trip):
+def truck_with_own_certificate(stage, **fields):
+    """Return a post, a lot, its first truck, and the certificate that names this truck."""
     post = MemoryPost()
     ucr = post.declare(90, hs=WHEAT)
     post.require(phytosanitary="10")
     mrn = post.trip(ucr, "sealed")
-    stopped = post.certificate(30, "1", mrn=mrn)
-    post.on(mrn, "at_border")
-    if on_another_trip:
-        post.do("end", KZ, mrn, {"result": "returned", **BREAKDOWN})
-        mrn = post.trip(ucr, "sealed")
+    document = post.certificate(30, "1", mrn=mrn, **dict.fromkeys(fields, ucr))
+    return post, ucr, mrn if stage == "sealed" else post.on(mrn, stage), document
 
+
+def next_truck(post, ucr):
+    mrn = post.trip(ucr, "sealed")
     post.certificate(30, "2", mrn=mrn)
+    return post.on(mrn, "discharged")
+
+
+def test_a_stopped_certificate_that_names_only_its_truck_counts():
+    post, _, mrn, stopped = truck_with_own_certificate("at_border")
+    post.certificate(30, "2", mrn=mrn)
+
     post.do("document.withdraw_recognition", CN, stopped, HEALTH)
 
     assert verdict(post, post.on(mrn, "discharged")) == "not_yet"
 
 
-def test_a_technical_reason_does_not_hide_findings():
+@pytest.mark.parametrize(("stage", "result"), [("sealed", "cancelled"), ("at_border", "returned")])
+@pytest.mark.parametrize(
+    ("who", "event", "expected"), [(CN, "withdraw_recognition", "not_yet"), (PLANTS, "withdraw", "yes")]
+)
+def test_a_broken_trucks_certificate_counts_if_the_importing_side_stops_it(stage, result, who, event, expected):
+    post, ucr, mrn, document = truck_with_own_certificate(stage)
+    post.do("end", KZ, mrn, {"result": result, **BREAKDOWN})
+
+    post.do(f"document.{event}", who, document, WHY)
+
+    assert verdict(post, next_truck(post, ucr)) == expected
+
+
+def test_a_sample_of_one_trucks_own_certificate_casts_no_doubt_on_the_next():
+    post, ucr, _, document = truck_with_own_certificate("discharged", ucr=True)
+
+    post.do("document.note", CN, document, {"kind": "laboratory", "pending": True})
+
+    assert verdict(post, next_truck(post, ucr)) == "yes"
+
+
+@pytest.mark.parametrize("order", [1, -1], ids=["before the return", "after it"])
+def test_a_technical_reason_does_not_hide_findings(order):
     post = MemoryPost()
     ucr = post.declare(90)
     mrn = post.trip(ucr, "offered")
-    post.do("note", CN, mrn, {"kind": "laboratory", "result": "findings"})
+    steps = [
+        ("note", CN, {"kind": "laboratory", "result": "findings"}),
+        ("end", KZ, {"result": "returned", **BREAKDOWN}),
+    ]
 
-    post.do("end", KZ, mrn, {"result": "returned", **BREAKDOWN})
+    for event, who, payload in steps[::order]:
+        post.do(event, who, mrn, payload)
 
     assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
 
@@ -261,9 +294,10 @@ def test_a_later_step_of_a_refusal_frees_no_truck(event, fields):
     ucr, named = post.declare(120), {"number": number(1)}
     refusal = {"procedure": "refusal", "figures": {"goods": [{"hs": MACHINES}]}}
     post.do("declaration.declare_import", CN, ucr, named | refusal)
-    post.do("declaration.assign_import", CN, ucr, named | {"movements": [post.trip(ucr, "discharged")]})
+    refused = post.trip(ucr, "discharged")
     post.do("declaration.release_import", CN, ucr, named)
     later = post.trip(ucr, "discharged")
+    post.do("declaration.assign_import", CN, ucr, named | {"movements": [refused]})
 
     post.do(f"declaration.{event}", CN_SYSTEM, ucr, named | fields)
 
