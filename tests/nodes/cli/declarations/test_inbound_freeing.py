@@ -7,7 +7,7 @@ import pytest
 
 from comity._nodes.cli.declarations import inbound_freeing
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, run
-from tests.support.contracts import corridor as c
+from tests.support.contracts.tales import key_of
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN_SYSTEM, KZ
@@ -24,7 +24,7 @@ def post(monkeypatch, tmp_path):
         client._objections = gateway.client(CN_SYSTEM)._objections
         monkeypatch.setattr(inbound_freeing, "open_client", lambda *_: nullcontext(client))
         monkeypatch.setattr(inbound_freeing, "show_receipt", lambda *_: None)
-        monkeypatch.setattr(inbound_freeing, "private_key", lambda _: c.KEYS[CN_SYSTEM])
+        monkeypatch.setattr(inbound_freeing, "private_key", lambda _: key_of(CN_SYSTEM))
         yield gateway.border
 
 

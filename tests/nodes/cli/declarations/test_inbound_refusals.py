@@ -165,8 +165,7 @@ def test_the_receipts_of_a_return_are_reported_as_no_decision(make_lot):
     assert (done.exit_code, lot.verdicts()) == (0, ["no"])
 
 
-@pytest.mark.parametrize(("word", "expected"), [("drop that trip", "no"), ("ends the refusal", "yes")])
-def test_the_printed_commands_answer_whether_refused_goods_were_loaded_again(make_lot, word, expected):
+def test_a_refusal_of_a_returned_trip_asks_to_free_the_next_truck(make_lot):
     lot = make_lot(0, tonnes=60)
     returned = lot.post.trip(lot.ucr, "started")
     lot.post.do("end", KZ, returned, {"result": "returned", **WHY})
@@ -174,7 +173,6 @@ def test_the_printed_commands_answer_whether_refused_goods_were_loaded_again(mak
     lot.declare(1, "cancel")
 
     done = run("assign", number(1), returned, "--ucr", lot.ucr)
-    assert lot.verdicts() == ["not_yet"]
 
-    assert answer(done, word, lot.trucks[0], dropped=returned).exit_code == 0
-    assert (lot.verdicts(), lot.partners_tasks()) == ([expected], [])
+    assert lot.verdicts() == ["not_yet"]
+    assert f"comity inbound free {lot.ucr}" in done.stderr
