@@ -15,7 +15,8 @@ from contextlib import suppress
 
 from comity._api.runtime.proxies import open_url
 from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, TRUST
-from comity._ledger.archive.proofs import NoTrustFile, tile_file_limit
+from comity._ledger.archive.files import FILE_MISSING, read_tile
+from comity._ledger.archive.proofs import NoTrustFile
 from comity._ledger.errors import Malformed
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.tlog.note import MAX_NOTE_BYTES
@@ -82,7 +83,19 @@ class ArchiveSite:
             return 0, False
 
     def tile(self, path: str) -> bytes:
-        return self._get(path, tile_file_limit(path))
+        errors: list[ArchiveFileNotFound] = []
+
+        def read(name: str, max_bytes: int) -> bytes | str:
+            try:
+                return self._get(name, max_bytes)
+            except ArchiveFileNotFound as error:
+                errors.append(error)
+                return FILE_MISSING
+
+        data = read_tile(read, path)
+        if isinstance(data, str):
+            raise errors[0]
+        return data
 
     def _get(self, path: str, max_bytes: int, body: bytes | None = None) -> bytes:
         """Download a file. With a body, download the answer to a POST request."""

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, TRUST, TileSource
-from comity._ledger.archive.files import read_file
+from comity._ledger.archive.files import read_file, read_tile_file
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, inclusion_proof, leaf_hash, root_from_tiles
 from comity._ledger.tlog.note import MAX_NOTE_BYTES
@@ -22,9 +22,7 @@ from comity._ledger.tlog.proof import Proof, verify_proof
 from comity._ledger.tlog.signed_changes import MAX_CHAIN_BYTES, split_chain
 from comity._ledger.tlog.tiles import (
     ENTRIES,
-    MAX_ENTRY_BYTES,
     decode_entry_bundle,
-    parse_tile_path,
     tile_path,
     tile_width,
 )
@@ -61,19 +59,15 @@ class ArchiveFolder:
         return len(split_chain(self._read(MEMBERSHIP, MAX_CHAIN_BYTES))), False
 
     def tile(self, path: str) -> bytes:
-        return self._read(path, tile_file_limit(path))
+        return self._checked(path, read_tile_file(self._directory, path))
 
     def _read(self, path: str, max_bytes: int) -> bytes:
-        data = read_file(self._directory, path, max_bytes)
+        return self._checked(path, read_file(self._directory, path, max_bytes))
+
+    def _checked(self, path: str, data: bytes | str) -> bytes:
         if isinstance(data, str):
             raise Malformed("bad_archive", f"{self._directory}: {path} {data}")
         return data
-
-
-def tile_file_limit(path: str) -> int:
-    """Return the maximum size in bytes of the tile or bundle at a path. Raises Malformed for an invalid path."""
-    level, _, width = parse_tile_path(path)
-    return width * (2 + MAX_ENTRY_BYTES) if level == ENTRIES else width * HASH_BYTES
 
 
 def prove_statement(

@@ -78,7 +78,6 @@ class VerifiedLog:
 
     def entries(self, progress: Callable[[int, int], object] | None = None) -> Iterator[bytes]:
         """Yield every entry. This needs no tile of hashes, so it also reads a backup that has lost them."""
-        # The partial bundle comes first: a concurrent export removes it when the archive grows.
         full, rest = divmod(self.size, TILE_WIDTH)
         last = self._read_bundle(full) if rest else []
         for index, root in enumerate(self._bundle_roots(last)):

@@ -11,7 +11,8 @@ from pathlib import Path
 
 from comity._ledger.archive.export import CHECKPOINT, TileSource
 from comity._ledger.archive.files import read_file
-from comity._ledger.audit.chunks import MAX_BUNDLE_BYTES, BundleTask, collect_keys, split_bundle
+from comity._ledger.archive.proofs import ArchiveFolder
+from comity._ledger.audit.chunks import BundleTask, collect_keys, split_bundle
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, consistency_proof, inclusion_proof, root_from_tiles
 from comity._ledger.tlog.checkpoint import parse_checkpoint
@@ -44,7 +45,7 @@ class ArchiveTree:
         if number >= width:
             raise Misuse(f"no such entry: expected less than {self.checkpoint.size}, got {index}")
         path = tile_path(ENTRIES, bundle, width)
-        entries = split_bundle(self._read(path, MAX_BUNDLE_BYTES), width)
+        entries = split_bundle(ArchiveFolder(self._directory).tile(path), width)
         raw = None if entries is None else entries[number]
         if raw is None:
             raise Malformed("bad_entry_bundle", f"{path} cannot be split into {width} entries")
@@ -62,7 +63,7 @@ class ArchiveTree:
     def _tile(self, level: int, index: int, width: int) -> bytes:
         # Tile files have their width in the archive's own tree, whichever size was requested.
         width = max(width, tile_width(level, index, self.checkpoint.size))
-        return self._read(tile_path(level, index, width), TILE_WIDTH * HASH_BYTES)
+        return ArchiveFolder(self._directory).tile(tile_path(level, index, width))
 
     def _read(self, path: str, max_bytes: int) -> bytes:
         data = read_file(self._directory, path, max_bytes)

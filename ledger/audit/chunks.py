@@ -16,15 +16,13 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 
 from comity._ledger.algorithms import PublicKey
-from comity._ledger.archive.files import FILE_MISSING, read_file
+from comity._ledger.archive.files import FILE_MISSING, read_tile_file
 from comity._ledger.audit.report import AuditCheck, Fault, FaultCode
 from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue, code_of
 from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH, Frontier, leaf_hash, perfect_root
 from comity._ledger.statement import Statement, verify_statement
 from comity._ledger.tlog.entry import BlockRecord, Genesis, LaterBlockRecord, parse_entry
 from comity._ledger.tlog.tiles import ENTRIES, tile_path
-
-MAX_BUNDLE_BYTES = TILE_WIDTH * (2 + 0xFFFF)
 
 # Placeholder for the leaf hash of an unreadable entry whose tile is missing too.
 UNKNOWN_LEAF = bytes(HASH_BYTES)
@@ -190,7 +188,7 @@ def check_bundle(task: BundleTask, keys: KnownKeys, begin: int = 0, end: int = M
 
 def _read_tile(task: BundleTask, chunk: CheckedBundle) -> bytes | None:
     path = tile_path(0, task.index, task.width)
-    data = read_file(task.directory, path, TILE_WIDTH * HASH_BYTES) if task.contents is None else task.contents[0]
+    data = read_tile_file(task.directory, path) if task.contents is None else task.contents[0]
     if isinstance(data, bytes) and len(data) != task.width * HASH_BYTES:
         data = f"has wrong length: expected {task.width * HASH_BYTES} bytes, got {len(data)}"
     if isinstance(data, str):
@@ -202,7 +200,7 @@ def _read_tile(task: BundleTask, chunk: CheckedBundle) -> bytes | None:
 
 def _read_entries(task: BundleTask, chunk: CheckedBundle) -> list[bytes | None]:
     path = tile_path(ENTRIES, task.index, task.width)
-    data = read_file(task.directory, path, MAX_BUNDLE_BYTES) if task.contents is None else task.contents[1]
+    data = read_tile_file(task.directory, path) if task.contents is None else task.contents[1]
     if isinstance(data, str):
         if data != FILE_MISSING:
             chunk.faults.append(Fault(AuditCheck.FILES, data, entry=task.first, file=path))
@@ -215,8 +213,8 @@ def _read_entries(task: BundleTask, chunk: CheckedBundle) -> list[bytes | None]:
 
 def with_contents(task: BundleTask) -> BundleTask:
     """Return the task with its files' contents attached, for a worker that cannot read the directory."""
-    tile = read_file(task.directory, tile_path(0, task.index, task.width), TILE_WIDTH * HASH_BYTES)
-    bundle = read_file(task.directory, tile_path(ENTRIES, task.index, task.width), MAX_BUNDLE_BYTES)
+    tile = read_tile_file(task.directory, tile_path(0, task.index, task.width))
+    bundle = read_tile_file(task.directory, tile_path(ENTRIES, task.index, task.width))
     return BundleTask("", task.index, task.width, (tile, bundle))
 
 
@@ -322,7 +320,7 @@ def collect_keys(task: BundleTask) -> dict[bytes, bytes]:
     markers.
     """
     keys: dict[bytes, bytes] = {}
-    data = read_file(task.directory, tile_path(ENTRIES, task.index, task.width), MAX_BUNDLE_BYTES)
+    data = read_tile_file(task.directory, tile_path(ENTRIES, task.index, task.width))
     if isinstance(data, str) or (task.index and not _may_carry_keys(data)):
         return keys
     # Damaged lengths are recovered with the tile's help; the faults are reported by the main pass.

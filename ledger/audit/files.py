@@ -9,11 +9,10 @@ from __future__ import annotations
 import errno
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, archive_levels, tiles_above
-from comity._ledger.archive.files import read_file
-from comity._ledger.archive.proofs import ArchiveFolder, tile_file_limit
+from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.audit.chunks import BundleTask, read_first_entry
 from comity._ledger.audit.report import MAX_FAULTS_PER_CHECK, AuditCheck, FaultCode, FaultList
 from comity._ledger.errors import LedgerError, Malformed
@@ -25,19 +24,6 @@ from comity._ledger.tlog.tiles import ENTRIES, decode_entry_bundle, parse_tile_p
 
 # Files that macOS and Windows create in a folder that was opened or copied to a memory stick.
 _is_file_manager_file = re.compile(r"\.DS_Store|\._.*|Thumbs\.db|desktop\.ini", re.IGNORECASE).fullmatch
-
-# Partial tiles and bundles by path: their content, or an error message.
-PartialTiles = Mapping[str, bytes | str]
-
-
-def read_edge(directory: str, size: int) -> dict[str, bytes | str]:
-    """Read the partial tiles of a tree of this size at once, because a growing archive soon replaces them."""
-    edge = {}
-    for level, count in archive_levels(size):
-        if count % TILE_WIDTH:
-            path = tile_path(level, count // TILE_WIDTH, count % TILE_WIDTH)
-            edge[path] = read_file(directory, path, tile_file_limit(path))
-    return edge
 
 
 class FileCheck:

@@ -16,10 +16,9 @@ from itertools import pairwise
 from typing import Protocol
 
 from comity._ledger.algorithms import PublicKey
-from comity._ledger.archive.files import read_file
+from comity._ledger.archive.files import read_tile_file
 from comity._ledger.audit.attention import Attention, Notice
 from comity._ledger.audit.chunks import (
-    MAX_BUNDLE_BYTES,
     SIGNATURE_BAD,
     SIGNATURE_VALID,
     CheckedBundle,
@@ -478,7 +477,7 @@ class DuplicateCheck:
     def _statement(self, index: int) -> Statement | None:
         bundle = index // TILE_WIDTH
         width = tile_width(0, bundle, self._size)
-        data = read_file(self._directory, tile_path(ENTRIES, bundle, width), MAX_BUNDLE_BYTES)
+        data = read_tile_file(self._directory, tile_path(ENTRIES, bundle, width))
         entries = None if isinstance(data, str) else split_bundle(data, width)
         raw = None if entries is None else entries[index % TILE_WIDTH]
         try:

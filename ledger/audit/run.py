@@ -46,7 +46,7 @@ from comity._ledger.archive.files import read_file
 from comity._ledger.audit.archive_tree import ArchiveTree
 from comity._ledger.audit.attention import Attention
 from comity._ledger.audit.chunks import BundleTask, CheckedBundle, collect_keys
-from comity._ledger.audit.files import FileCheck, PartialTiles, read_edge
+from comity._ledger.audit.files import FileCheck
 from comity._ledger.audit.merge import SegmentMerger, SegmentMismatch
 from comity._ledger.audit.partial_state import RecordingState
 from comity._ledger.audit.processes import ProcessRunner
@@ -75,7 +75,7 @@ from comity._ledger.tlog.entry import BlockRecord, Genesis
 from comity._ledger.tlog.key_periods import KeyPeriods
 from comity._ledger.tlog.note import MAX_NOTE_BYTES
 from comity._ledger.tlog.policy import policy_digest
-from comity._ledger.tlog.tiles import ENTRIES, tile_path, tile_width
+from comity._ledger.tlog.tiles import tile_width
 
 __all__ = [
     "AuditCheck",
@@ -220,7 +220,7 @@ class Checks:
             self.state = state = RecordingState()
             self.keeper = SegmentStateWriter(audit.kept, state, covered, size)
         block_done = None if self.keeper is None else self.keeper.block_done
-        self.tree = TreeCheck(audit.directory, size, audit.faults, audit.edge)
+        self.tree = TreeCheck(audit.directory, size, audit.faults)
         self.blocks = ReplayCheck(audit.replay, audit.faults, joined, self.state, block_done)
         self.unique = DuplicateCheck(audit.directory, size, audit.faults)
 
@@ -252,7 +252,6 @@ class Audit:
     save: SaveTarget | None
     kept: SavedStates | None
     faults: FaultList = field(default_factory=FaultList)
-    edge: PartialTiles = field(default_factory=dict)
     joined: tuple[JoinedPeriod, ...] = ()
     # What the state says at the checkpoint, once it has been executed that far.
     log_keys: KeyPeriods | None = None
@@ -415,7 +414,7 @@ class Audit:
     # --- an archive that grows during the audit ---
 
     def _begin(self) -> ArchiveView:
-        """Read the files that a mirror replaces as the archive grows, and retry until all belong to one checkpoint."""
+        """List the archive's files, and retry until the list belongs to one checkpoint, because a mirror may write."""
         for _ in range(MAX_LISTING_ATTEMPTS):
             mark = self.faults.mark()
             note = read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES)
@@ -427,7 +426,6 @@ class Audit:
             files.check(size)
             signers.remarks += files._remarks()
             listed = frozenset(self.faults.faults[earlier_faults:])
-            self.edge = read_edge(self.directory, size)
             last = BundleTask(self.directory, size // TILE_WIDTH, size % TILE_WIDTH)
             keys = collect_keys(last) if last.width else {}
             if read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES) == note == signers.note:
@@ -441,14 +439,7 @@ class Audit:
     def _tasks(self, view: ArchiveView, first: int) -> list[BundleTask]:
         """Return the tasks for the bundles from an entry on."""
         widths = ((index, tile_width(0, index, view.size)) for index in view.bundles if index >= first // TILE_WIDTH)
-        return [self._task(index, width) for index, width in widths if width]
-
-    def _task(self, index: int, width: int) -> BundleTask:
-        """Return the task for a bundle, with its contents attached if they were already read."""
-        paths = tile_path(0, index, width or TILE_WIDTH), tile_path(ENTRIES, index, width or TILE_WIDTH)
-        if not self.edge.keys() >= set(paths):
-            return BundleTask(self.directory, index, width)
-        return BundleTask(self.directory, index, width, (self.edge[paths[0]], self.edge[paths[1]]))
+        return [BundleTask(self.directory, index, width) for index, width in widths if width]
 
     def _listing_still_faulty(self, report: AuditReport) -> bool:
         """Return whether any of the reported files is still missing or unexpected in the archive."""
@@ -469,10 +460,7 @@ class Audit:
             mark = self.faults.mark()
             checks = Checks(self, size, joined, kept.header.end)
             together = SegmentMerger(genesis.encode())
-            segments = [
-                replace(each, tasks=tuple(self._task(task.index, task.width) for task in each.tasks))
-                for each in kept.segments(self.directory, size, genesis, joined, self.observe is not None)
-            ]
+            segments = list(kept.segments(self.directory, size, genesis, joined, self.observe is not None))
             last = FinalStateLoader(kept, kept.header, checks.state)
 
             def segment_done(entries: int) -> None:

@@ -7,9 +7,8 @@ above.
 
 from __future__ import annotations
 
-from comity._ledger.archive.files import FILE_MISSING, read_file
+from comity._ledger.archive.files import FILE_MISSING, read_tile_file
 from comity._ledger.audit.chunks import UNKNOWN_LEAF, CheckedBundle, subtree_root
-from comity._ledger.audit.files import PartialTiles
 from comity._ledger.audit.report import AuditCheck, FaultList
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier
 from comity._ledger.tlog.tiles import tile_path, tile_width
@@ -21,10 +20,8 @@ MAX_BRIDGED_BUNDLES = 65_536
 class TreeCheck:
     """Recomputes the Merkle tree from chunks, in order of index. `finish` compares the root."""
 
-    def __init__(self, directory: str, size: int, faults: FaultList, edge: PartialTiles | None = None) -> None:
-        """`edge` has the partial tiles, if they were already read."""
+    def __init__(self, directory: str, size: int, faults: FaultList) -> None:
         self._directory = directory
-        self._edge = edge or {}
         self._size = size
         self._faults = faults
         # The tree over the roots of full chunks, which is the upper part of the tree of entries.
@@ -163,7 +160,7 @@ class TreeCheck:
             return None
         path = tile_path(level, tile, self._width(level, tile))
         expected_bytes = self._width(level, tile) * HASH_BYTES
-        data = self._edge[path] if path in self._edge else read_file(self._directory, path, TILE_WIDTH * HASH_BYTES)
+        data = read_tile_file(self._directory, path)
         if isinstance(data, str):
             if data != FILE_MISSING:
                 self._faults.add(AuditCheck.FILES, data, file=path)

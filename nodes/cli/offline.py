@@ -10,7 +10,7 @@ import stat
 import sys
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
@@ -151,10 +151,6 @@ def read_archive(
     except StoreUnavailable as error:
         stop(str(error), EXIT_UNAVAILABLE)
     except LedgerError as error:
-        with suppress(LedgerError):
-            if read_checkpoint(directory, policy).size > checkpoint.size:  # the partial bundle has been replaced
-                advice = "try again, or stop `comity mirror` while this command runs"
-                stop(f"{directory}: has grown while it was read: {advice}", EXIT_UNAVAILABLE)
         stop(f"{directory}: {error}", EXIT_FAILED)
     return checkpoint
 

@@ -402,25 +402,17 @@ def _prove_from_archive(archive: str, policy: bytes, statement_id: str) -> tuple
     from comity._api.client.static_archive import ArchiveSite, ArchiveUnreachable
     from comity._ledger.archive.proofs import ArchiveFolder, prove_statement
     from comity._ledger.tlog.policy import parse_policy
-    from comity._ledger.tlog.proof import Proof, format_proof
+    from comity._ledger.tlog.proof import format_proof
 
     source = ArchiveSite(archive) if archive.startswith(("http://", "https://")) else ArchiveFolder(archive)
     if isinstance(source, ArchiveFolder) and not Path(archive).is_dir():
         stop(f"{archive}: there is no such folder", EXIT_UNAVAILABLE)
 
-    def prove(note: bytes) -> tuple[Proof, bytes]:
-        with progress_bar("entries") as progress:
-            return prove_statement(source, note, parse_policy(policy), bytes.fromhex(statement_id), progress)
-
     try:
-        note = source.checkpoint()
-        try:
-            found, raw = prove(note)
-        except (LedgerError, ArchiveUnreachable):
-            newer = source.checkpoint()
-            if newer == note:
-                raise
-            found, raw = prove(newer)  # a mirror has extended the archive and removed the old partial tiles
+        with progress_bar("entries") as progress:
+            found, raw = prove_statement(
+                source, source.checkpoint(), parse_policy(policy), bytes.fromhex(statement_id), progress
+            )
     except LedgerError as error:
         stop(f"{archive}: {error}", EXIT_FAILED)
     except ArchiveUnreachable as error:

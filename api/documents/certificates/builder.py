@@ -34,7 +34,7 @@ from comity._ledger.archive.export import CHECKPOINT
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
 from comity._ledger.errors import Malformed, Untrue
-from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH
+from comity._ledger.merkle import HASH_BYTES
 from comity._ledger.statement import Statement, parse_statement
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.multiproof import multiproof_tiles
@@ -194,7 +194,7 @@ def _assemble(
         entries[size - 1] = last
 
     def read_tile(level: int, index: int, width: int) -> bytes:
-        return _read(directory / tile_path(level, index, tile_width(level, index, size)), TILE_WIDTH * HASH_BYTES)
+        return ArchiveFolder(directory).tile(tile_path(level, index, tile_width(level, index, size)))
 
     return require_valid_certificate(
         policy, make_certificate(mrn, note, size, entries, read_tile, record, selection.abridgement, states)
@@ -214,14 +214,6 @@ def _proven_records(state: ArchivedState, mrn: str, related: bool) -> _Records:
     keys = related_keys(movement, state) if related else []
     states = needed_states(map(state.prove, with_name_keys(keys, movement)), movement)
     return (raw, proof), states_that_fit(without_needless_freeings(movement, states))
-
-
-def _read(path: Path, max_bytes: int) -> bytes:
-    with path.open("rb") as file:
-        data = file.read(max_bytes + 1)
-    if len(data) > max_bytes:
-        raise Malformed("too_large", f"{path}: too large: expected at most {max_bytes} bytes")
-    return data
 
 
 def _statement_naming(raw: bytes, subjects: Collection[bytes]) -> Statement | None:

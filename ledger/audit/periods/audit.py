@@ -42,7 +42,7 @@ from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
 from comity._ledger.audit.archive_tree import ArchiveTree
 from comity._ledger.audit.attention import Attention
-from comity._ledger.audit.chunks import KnownKeys, check_bundle
+from comity._ledger.audit.chunks import BundleTask, KnownKeys, check_bundle
 from comity._ledger.audit.files import FileCheck, PeriodFiles
 from comity._ledger.audit.periods.results import PeriodHeader, SavedPeriod, consecutive, write_period
 from comity._ledger.audit.periods.states import KeptStates
@@ -305,7 +305,7 @@ class _JoinedAudit(_AuditFromState):
         """Hash the periods' bundles again: a period vouches for its entries, and not for this copy of them."""
         bundles, no_keys = self.start.size // TILE_WIDTH, KnownKeys({})
         for index in range(bundles):
-            chunk = check_bundle(self._task(index, TILE_WIDTH), no_keys, 0, 0)
+            chunk = check_bundle(BundleTask(self.directory, index, TILE_WIDTH), no_keys, 0, 0)
             for fault in chunk.faults:
                 self.faults.append(fault)
             checks.tree.add(chunk)

@@ -36,7 +36,7 @@ from comity._contracts.queries.archive_index.index import CONTENT_VERSION, Archi
 from comity._ledger.archive.checked_store import CheckedStore, StoreBusy, StoreDamaged
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, write_new_file
-from comity._ledger.errors import LedgerError, Malformed, Untrue
+from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
 from comity._nodes.cli.archives.last_read import LastRead, last_read_path, load_last_read, save_last_read
@@ -46,7 +46,6 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 T = TypeVar("T")
 _SECRET_BYTES = 32
-_MAX_REREADS = 10
 # That release derived the secret from its program's id, and kept the last checkpoint only inside the index.
 _RELEASE_0_6_0 = "comity 0.6.0 0dc6d59bd87d283d2cab77d4a7de1ae2"
 
@@ -140,21 +139,11 @@ class IndexedArchive:
         self.checkpoint = verify_checkpoint(self.note, self._policy)
 
     def _update(self) -> ArchiveIndex:
-        for _ in range(_MAX_REREADS):
-            try:
-                index = self._index or self._open()
-                with progress_bar("entries") as progress:
-                    index.extend(self.source, self.checkpoint, self._size or self.checkpoint.size, progress)
-                self._remember(index)
-                return index
-            except Malformed:
-                size = self.checkpoint.size
-                self._read_checkpoint()
-                if self.checkpoint.size <= size:  # otherwise a mirror has replaced the partial files
-                    raise
-        raise StoreUnavailable(
-            f"{self._directory}: has grown while it was read: try again, or stop `comity mirror` meanwhile"
-        )
+        index = self._index or self._open()
+        with progress_bar("entries") as progress:
+            index.extend(self.source, self.checkpoint, self._size or self.checkpoint.size, progress)
+        self._remember(index)
+        return index
 
     def _open(self) -> ArchiveIndex:
         store = self._open_store()

@@ -318,13 +318,13 @@ def test_an_archive_whose_checkpoint_keeps_changing_gets_no_verdict(
 ) -> None:
     world = world_of(4)
     archive = exported(world, tmp_path / "a")
-    read = run.read_edge
+    read = run.collect_keys
 
-    def grow(directory: str, size: int) -> dict[str, bytes | str]:
+    def grow(task: run.BundleTask) -> dict[bytes, bytes]:
         world.grow(1)
         exported(world, archive)
-        return read(directory, size)
+        return read(task)
 
-    monkeypatch.setattr(run, "read_edge", grow)
+    monkeypatch.setattr(run, "collect_keys", grow)
     with pytest.raises(StoreUnavailable, match="while nothing writes to it"):
         audit(archive, world)

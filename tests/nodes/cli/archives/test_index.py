@@ -7,7 +7,7 @@ import sys
 from contextlib import closing
 from functools import partial
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 import pytest
 
@@ -348,8 +348,24 @@ def test_an_altered_new_entry_gives_no_answer_and_leaves_the_index_usable(folder
         assert (result.exit_code, bool(result.stdout), "anew" in result.stderr) == (exit_code, not exit_code, False)
 
 
-def test_an_archive_that_grows_meanwhile_is_read_to_its_new_end(folder, post, monkeypatch):
+def test_a_certificate_is_built_while_the_archive_grows(folder, post):
+    archive, old_size = folder / "archive", post.book.size
+    expected = certificate_of_archive(archive, POLICY, post.mrn)
     tile = ArchiveFolder.tile
+
+    def growing(*arguments):
+        if post.book.size == old_size:
+            post.declare()
+            post.book.export(archive)
+        return tile(*arguments)
+
+    with patch.object(ArchiveFolder, "tile", growing):
+        assert certificate_of_archive(archive, POLICY, post.mrn) == expected
+    assert post.book.size > old_size
+
+
+def test_an_archive_that_grows_meanwhile_is_read_to_its_old_end(folder, post, monkeypatch):
+    tile, old_size = ArchiveFolder.tile, post.book.size
 
     def growing(*arguments):
         monkeypatch.setattr(ArchiveFolder, "tile", tile)
@@ -358,4 +374,5 @@ def test_an_archive_that_grows_meanwhile_is_read_to_its_new_end(folder, post, mo
         return tile(*arguments)
 
     monkeypatch.setattr(ArchiveFolder, "tile", growing)
-    assert json.loads(ask("dwell").stdout)["size"] == post.book.size
+    assert json.loads(ask("dwell").stdout)["size"] == old_size
+    assert json.loads(ask("dwell").stdout)["size"] == post.book.size > old_size
