@@ -108,7 +108,7 @@ def _record_end(log: bytes, offset: int) -> int | None:
     end = offset + HEADER_BYTES + int.from_bytes(header[4:6], "little")
     if end > len(log) or end > offset - offset % BLOCK_BYTES + BLOCK_BYTES:
         return None
-    return end if _masked_crc(log[offset + 6 : end]) == int.from_bytes(header[:4], "little") else None
+    return end if masked_crc(log[offset + 6 : end]) == int.from_bytes(header[:4], "little") else None
 
 
 def _batch_follows(log: bytes, torn: int) -> bool:
@@ -145,8 +145,8 @@ def _crc_table() -> tuple[int, ...]:
 _TABLE = _crc_table()
 
 
-def _masked_crc(data: bytes) -> int:
-    """Compute LevelDB's masked CRC-32C. Slow in Python, so it is used only on a log that looks damaged."""
+def masked_crc(data: bytes) -> int:
+    """Compute LevelDB's masked CRC-32C. Slow in Python, so it is used only on indexes and on a damaged log."""
     value = 0xFFFFFFFF
     for byte in data:
         value = value >> 8 ^ _TABLE[(value ^ byte) & 0xFF]

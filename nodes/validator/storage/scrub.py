@@ -7,8 +7,9 @@ record. They are generators of `ScrubStep`, so the caller controls their speed. 
 record. While a ledger lacks old entries, its log and indexes are verified only by their checksums.
 
 `Scrubber` runs them inside a validator at a limited rate, on a view of the store, so that execution continues. Each
-pass first reads the tables as plain files, so that it can name one that the disk cannot deliver. It then flushes the
-write-ahead log to a table, because those records would otherwise be read from memory. A fault stops the validator.
+pass first reads the tables as plain files, so that it can name one that is missing or unreadable, or has a damaged
+index. It then flushes the write-ahead log to a table, because those records would otherwise be read from memory. A
+fault stops the validator.
 
 Damage on the medium is not seen while the operating system has the page cached. `comity storage check` runs the same
 checks on a stopped validator.
@@ -16,8 +17,10 @@ checks on a stopped validator.
 ## Damaged disks
 
 Every stored record has a checksum, and a background *scrub* reads them all again. A validator that finds damage exits
-with status 4 before it uses the data. Use disks that honour `fsync`: no write cache without a battery. Each
-pass reads the Raft log's current entries twice, and both readings count against the scrub's rate.
+with status 4. Until the next scrub, a damaged index can make it read a stored key as absent. It may then answer a
+question wrongly, but it makes nothing wrong final, because the other side would not sign its root. Use disks that
+honour `fsync`: no write cache without a battery. Each pass reads the Raft log's current entries twice, and both
+readings count against the scrub's rate.
 
 [A repair](docs/guides/repair.md#check-and-repair-a-disk) moves the ledger to `data/ledger.damaged-1`, and the validator
 rebuilds it from its Raft log or a snapshot. To rule out two contradictory signatures, it cosigns nothing until the

@@ -11,7 +11,7 @@ UNWRITTEN = bytes(1024)
 
 def record(kind, size_bytes=100):
     body = bytes([kind]) + b"x" * (size_bytes - HEADER_BYTES)
-    return leveldb_log._masked_crc(body).to_bytes(4, "little") + (len(body) - 1).to_bytes(2, "little") + body
+    return leveldb_log.masked_crc(body).to_bytes(4, "little") + (len(body) - 1).to_bytes(2, "little") + body
 
 
 def test_the_table_is_that_of_crc32c():

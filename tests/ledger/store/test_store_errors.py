@@ -1,6 +1,7 @@
 """Stores tell damage from a passing shortage, and keep their reads and writes within limits."""
 
 import errno
+import os
 from contextlib import closing
 from unittest.mock import Mock
 
@@ -105,6 +106,51 @@ def test_a_truncated_table_is_damage(tmp_path):
     (tmp_path / "table").write_bytes(b"short")
     with pytest.raises(UnknownDurableState, match="truncated"):
         list(leveldb_files.read_file(tmp_path / "table", 6))
+
+
+@pytest.fixture
+def open_table(store, tmp_path):
+    """The file of a table with many blocks, which LevelDB has opened and verified."""
+    store.write(dict.fromkeys((b"key %05d" % number for number in range(2000)), bytes(100)))
+    store.flush()
+    list(store.iterate(b"key", b"kez"))
+    assert sum(store.read_tables()) > 0
+    return max((tmp_path / "store").glob("*.ldb"), key=lambda each: each.stat().st_size)
+
+
+def flip_bit(path, offset):
+    with path.open("r+b", buffering=0) as file:
+        os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, offset)[0] ^ 1]), offset)
+
+
+def test_an_index_that_hides_stored_keys_is_damage(store, open_table):
+    flip_bit(open_table, open_table.read_bytes().rindex(b"key 01") + len(b"key 0"))
+
+    with closing(store.view()) as view:
+        assert any(view.get(b"key %05d" % number) is None for number in range(2000))
+    with pytest.raises(UnknownDurableState, match=f"{open_table.name} is damaged: its index"):
+        list(store.read_tables())
+
+
+@pytest.mark.parametrize("from_end", [1, 44, 49], ids=["magic number", "position of the index", "checksum"])
+def test_a_changed_end_of_a_table_is_damage(store, open_table, from_end):
+    flip_bit(open_table, open_table.stat().st_size - from_end)
+
+    with pytest.raises(UnknownDurableState, match="its index"):
+        list(store.read_tables())
+
+
+def test_a_missing_table_is_damage(store, open_table):
+    open_table.unlink()
+
+    with pytest.raises(UnknownDurableState, match=f"{open_table.name} is missing"):
+        list(store.read_tables())
+
+
+def test_a_table_that_compaction_has_deleted_is_no_damage(store):
+    store._tables = Mock(side_effect=[[table(b"a", b"b")], []])
+
+    assert list(store.read_tables()) == []
 
 
 def test_a_view_reads_in_pages_until_it_is_closed(store):
