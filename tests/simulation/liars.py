@@ -11,7 +11,10 @@ from typing import Any
 
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger import cbor
+from comity._ledger.chain.store_keys import STATE
 from comity._ledger.chain.summary import _HEADER_BYTES as SUMMARY_HEADER_BYTES
+from comity._ledger.state.statemap import _decode_value
+from comity._ledger.state.value_cache import StateCache
 from comity._ledger.tlog.checkpoint import Checkpoint, log_signature
 from comity._ledger.tlog.cosignature import cosign
 from comity._nodes.proto import peer_pb2
@@ -122,6 +125,30 @@ def diverging_execution(simulation: Simulation, node: Node) -> None:
     _on_start(node, install)
 
 
+def absent_keys(simulation: Simulation, node: Node) -> None:
+    """Reads some stored records of the state as absent from some point on, as after damage to a table's index."""
+    world = simulation.world
+    from_index, hidden = world.rng.randrange(5, 20), world.rng.randrange(4)
+
+    def install(validator: Any) -> None:
+        get, execution = validator.stores.ledger.get, validator.execution
+
+        def damaged(key: bytes) -> bytes | None:
+            value = get(key)
+            is_hidden = key.startswith(STATE + b"v") and key[-1] % 4 == hidden
+            if value is None or not is_hidden or execution.applied <= from_index:
+                return value
+            if _decode_value(value)[0].startswith("parameter/"):
+                return value  # without it the validator halts, and signs nothing more
+            world.faults["stored key read as absent"] += 1
+            return None
+
+        validator.stores.ledger.get = damaged
+        execution._state = StateCache(validator.chain.state, max_values=2)  # a real state outgrows its cache
+
+    _on_start(node, install)
+
+
 def two_cosignatures(simulation: Simulation, node: Node) -> None:
     """Signs another root of the same size for some of the others."""
     corridor, rng = simulation.corridor, simulation.world.rng
@@ -220,8 +247,8 @@ KINDS: dict[str, Callable[[Simulation, Node], None]] = {
         lost_change,
     )
 }
-# These need a season with a history, so no seed picks them.
-BY_NAME = {"false_history": false_history}
+# No seed picks these: the first needs a season with a history, and to the others the second is a diverging execution.
+BY_NAME = {"false_history": false_history, "absent_keys": absent_keys}
 
 
 def tell_lies(simulation: Simulation, kind: str | None = None) -> None:
