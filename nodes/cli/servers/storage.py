@@ -80,6 +80,9 @@ def _print(report: StorageReport) -> None:
         if part.is_later_format and not part.fault:
             click.echo(f"{part.name:<7} Not verified: it claims a later format. Use the release that wrote it")
             continue
+        if not part.present and not part.fault:
+            click.echo(f"{part.name:<7} not created yet: the validator has never started")
+            continue
         click.echo(
             f"{part.name:<7} {f'DAMAGED: {part.fault}' if part.fault else f'intact, {part.read_bytes} bytes read'}"
         )

@@ -36,6 +36,7 @@ from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
 from comity._nodes.validator.machine.data_files import DataFiles, give_to_owner
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
+from comity._nodes.validator.storage.open_stores import FIRST_START
 from comity._nodes.validator.storage.record_names import LEDGER, ORDER
 from comity._nodes.validator.storage.rollback_detector import ROLLBACK_MARKER
 from comity._nodes.validator.storage.scrub import ScrubStep, walk_ledger, walk_raft_log
@@ -185,7 +186,10 @@ def _check(data: Path, on_progress: Progress) -> StorageReport:
             f"that its disk is mounted. If both are really lost, {REPLACE}"
         )
     report = StorageReport(data)
-    _check_part(data, report.order, walk_raft_log, on_progress, lambda store: _read_raft_state(report, store))
+    if (data / FIRST_START).exists() and not (data / ORDER).exists():
+        report.order.present = False  # a restored folder gets its Raft log at the first start
+    else:
+        _check_part(data, report.order, walk_raft_log, on_progress, lambda store: _read_raft_state(report, store))
     _check_part(data, report.ledger, walk_ledger, on_progress, lambda store: _read_intent(report, store))
     if report.order.fault is None and (data / ROLLBACK_MARKER).exists():
         report.order.fault = (data / ROLLBACK_MARKER).read_text(errors="replace")

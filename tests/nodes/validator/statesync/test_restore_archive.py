@@ -183,6 +183,16 @@ def refused(corridor: ArchivedNetwork, tmp_path: Path, archive: Path, policy: by
     return result.output
 
 
+def test_a_restored_folder_is_intact_before_its_first_start(corridor: ArchivedNetwork, tmp_path: Path) -> None:
+    config = newcomer(corridor, tmp_path / "new")
+    restore_into(config, corridor.archive, corridor.policy)
+
+    checked = run_command("storage", "check", config.data)
+
+    assert checked.exit_code == EXIT_OK, checked.output
+    assert "order   not created yet" in checked.output
+
+
 def test_a_policy_without_the_log_key_gets_advice_on_writing_a_new_one(
     corridor: ArchivedNetwork, tmp_path: Path
 ) -> None:
