@@ -23,7 +23,7 @@ import httpcore
 import httpx
 
 from comity._api.runtime.name_lookup import connect_by_name, reason_of
-from comity._api.runtime.proxies import Proxy, proxy_for, tls_context
+from comity._api.runtime.proxies import Proxy, check_tunnel, proxy_for, tls_context
 
 C = TypeVar("C", httpx.Client, httpx.AsyncClient)
 
@@ -33,6 +33,7 @@ def remote_client(kind: type[C], url: str, **options: Any) -> C:
     if options.get("transport") is not None:
         return kind(**options)
     proxy = proxy_for(url)
+    check_tunnel(url, proxy)
     try:
         return _client(kind, url, proxy, options)
     except (ImportError, ValueError, httpx.InvalidURL):

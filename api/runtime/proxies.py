@@ -6,6 +6,7 @@ with `no_proxy`. This module needs only the standard library, so that an auditor
 
 from __future__ import annotations
 
+import errno
 import ipaddress
 import os
 import ssl
@@ -53,6 +54,23 @@ def proxy_for(url: str) -> Proxy | None:
     return Proxy(variable, proxies[scheme] if "://" in proxies[scheme] else f"http://{proxies[scheme]}")
 
 
+def check_tunnel(url: str, proxy: Proxy | None) -> None:
+    """Raise OSError for an IPv6 address behind a proxy, because httpcore and Python 3.11 would send no valid target."""
+    host = urlsplit(url).hostname or ""
+    if proxy is not None and url.lower().startswith("https:") and ":" in host:
+        advice = f"use a host name, or add {host} to no_proxy"
+        raise OSError(errno.EAFNOSUPPORT, f"an IPv6 address cannot be reached through {proxy}: {advice}")
+
+
+def _with_ascii_host(url: str) -> str:
+    address = urlsplit(url)
+    host = address.hostname or ""
+    if host.isascii():
+        return url
+    port = "" if address.port is None else f":{address.port}"
+    return address._replace(netloc=host.encode("idna").decode() + port).geturl()
+
+
 def _is_exempt(url: str, no_proxy: str) -> bool:
     """Return whether `no_proxy` has the URL's host, a domain above it, a subnet with it, or `*`."""
     address = urlsplit(url)
@@ -68,6 +86,13 @@ def _is_exempt(url: str, no_proxy: str) -> bool:
 
 def tls_context(ca: str | os.PathLike[str] | None = None) -> ssl.SSLContext:
     """Trust a file or a folder of CAs. Without one, trust `SSL_CERT_FILE`, or else the system's CAs and Mozilla's."""
+    context = _trusting(ca)
+    # Python 3.13 has other defaults. These accept an issuing CA without its root, and one without key usages.
+    context.verify_flags = ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
+    return context
+
+
+def _trusting(ca: str | os.PathLike[str] | None) -> ssl.SSLContext:
     if ca := ca or os.environ.get("SSL_CERT_FILE") or None:
         try:
             if os.path.isdir(ca):
@@ -89,8 +114,10 @@ def tls_context(ca: str | os.PathLike[str] | None = None) -> ssl.SSLContext:
 def open_url(request: urllib.request.Request, timeout_s: float) -> Any:
     """Open a URL like `urllib.request.urlopen`, by the rules of this module. A failure names the proxy."""
     proxy = proxy_for(request.full_url)
+    request.full_url = _with_ascii_host(request.full_url)
     if proxy is not None and not proxy.url.startswith(("http://", "https://")):
         proxy = None  # urllib speaks no SOCKS
+    check_tunnel(request.full_url, proxy)
     proxies = {} if proxy is None else urllib.request.getproxies() | {request.type: proxy.url}
     context = _shared_context(os.environ.get("SSL_CERT_FILE")) if request.type == "https" else None
     handlers = (urllib.request.ProxyHandler(proxies), urllib.request.HTTPSHandler(context=context))

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import ssl
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from comity._api.runtime.proxies import tls_context
 from comity._nodes.config.table import ConfigTable
 
 
@@ -31,7 +31,7 @@ def read_gateways(table: ConfigTable) -> tuple[list[str], Path | None]:
         return urls, None
     ca = table.file("gateway_ca")
     try:
-        ssl.create_default_context(cafile=ca)
+        tls_context(ca)
     except OSError as error:
         raise table.fault("gateway_ca", f"{ca}: expected a CA's certificate as PEM: {error.strerror}") from error
     return urls, ca

@@ -20,6 +20,8 @@ from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties, VariableByteIntegers
 from paho.mqtt.reasoncodes import ReasonCode
 
+from comity._api.runtime.proxies import tls_context
+
 KEEPALIVE_S: Final = 30
 CONNECT_TIMEOUT_S: Final = 5.0
 MQTT_5, MQTT_3 = "5", "3.1.1"
@@ -139,7 +141,7 @@ def _configure(client: Client, broker: Broker) -> Client:
     if broker.username:
         client.username_pw_set(broker.username, broker.password or None)
     if broker.ca_certificate is not None:
-        context = ssl.create_default_context(cafile=str(broker.ca_certificate))
+        context = tls_context(broker.ca_certificate)
         if broker.certificate is not None:
             # With a password, OpenSSL fails on an encrypted key instead of prompting on the terminal.
             context.load_cert_chain(broker.certificate, broker.certificate_key, password=b"")

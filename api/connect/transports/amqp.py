@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ssl
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
@@ -14,6 +13,7 @@ from pika.exceptions import AMQPError, ChannelClosedByBroker, NackError, Unrouta
 from comity._api.connect.config import Amqp
 from comity._api.connect.errors import NotTakenError, RefusedError
 from comity._api.connect.message import Message
+from comity._api.runtime.proxies import tls_context
 
 _TIMEOUT_S = 30.0
 # Pika notices silence after up to twice this time plus ten seconds. A broker may propose minutes, or no heartbeat.
@@ -73,8 +73,7 @@ class AmqpSession:
         if parameters.heartbeat is None:
             parameters.heartbeat = _HEARTBEAT_S
         if broker.url.startswith("amqps:"):
-            context = ssl.create_default_context(cafile=broker.ca_certificate)
-            parameters.ssl_options = pika.SSLOptions(context, parameters.host)
+            parameters.ssl_options = pika.SSLOptions(tls_context(broker.ca_certificate), parameters.host)
         self._connection = pika.BlockingConnection(parameters)
         channel = self._connection.channel()
         if broker.exchange:

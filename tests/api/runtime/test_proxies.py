@@ -90,6 +90,21 @@ def test_remote_hosts_use_the_proxy_of_the_environment(proxied: list[str]) -> No
     assert proxied == ["GET http://gateway.x.invalid/v1/status HTTP/1.1", "GET http://witness.x.invalid/ HTTP/1.1"]
 
 
+def test_an_ipv6_address_is_refused_before_an_invalid_tunnel_is_requested(proxied: list[str]) -> None:
+    url, advice = "https://[2001:db8::5]:8443", "use a host name, or add 2001:db8::5 to no_proxy"
+    with pytest.raises(OSError, match=advice):
+        Client(url)
+    with pytest.raises(OSError, match=advice):
+        open_url(urllib.request.Request(url), 10)
+    assert proxied == []
+
+
+def test_a_cyrillic_name_reaches_the_proxy_in_punycode(proxied: list[str]) -> None:
+    with pytest.raises(OSError, match="403"):
+        open_url(urllib.request.Request("https://архив.invalid:8443/checkpoint"), 10)
+    assert [line.split()[:2] for line in proxied] == [["CONNECT", "xn--80aer5aza.invalid:8443"]]
+
+
 def test_loopback_downloads_bypass_the_proxy(proxied: list[str]) -> None:
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
@@ -165,6 +180,7 @@ def test_no_proxy_takes_names_domains_and_subnets(proxied, monkeypatch, no_proxy
 def test_only_one_module_makes_http_clients_and_only_one_binds_listeners():
     rules = {
         r"httpx\.(Async)?(Client|HTTPTransport)\(|httpx\.(get|post|put|stream|request)\(": set(),
+        r"create_default_context\(": {"api/runtime/proxies.py", "nodes/setup/doctor/node_http.py"},
         r"urlopen\(|build_opener\(": {"api/runtime/proxies.py"},
         r"create_server\(|start_http_server\(|socket\.socket\(": {
             "api/runtime/listeners.py",
