@@ -5,7 +5,7 @@ from __future__ import annotations
 import errno
 import ipaddress
 import socket
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import ExitStack
 from typing import Final
 
@@ -40,10 +40,21 @@ def _host_and_port(host: str, port: int) -> str:
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
-def grpc_listening_address(host: str, port: int) -> str:
-    """Return the address for a gRPC server, which binds its own sockets, at every address of a name."""
-    first, *others = listening_addresses(host)
-    return _host_and_port(host if others else first, port)
+def add_grpc_ports(host: str, port: int, add_port: Callable[[str], int]) -> int:
+    """Let a gRPC server listen at each of the host's addresses that this machine has. Return the port.
+
+    Given the name, gRPC would be content with one of them. Raises OSError.
+    """
+    probes = bind_listeners(host, 0, listen=False)
+    addresses = [socket.getnameinfo(each.getsockname(), socket.NI_NUMERICHOST)[0] for each in probes]
+    close_listeners(probes)
+    for address in addresses:
+        target = _host_and_port(address, port)
+        try:
+            port = add_port(target)
+        except RuntimeError as error:
+            raise OSError(f"cannot listen on {target}: another program may have that port") from error
+    return port
 
 
 def bind_listeners(host: str, port: int, *, listen: bool = True) -> list[socket.socket]:

@@ -12,10 +12,11 @@ import os
 import socket
 import threading
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import Future
+from contextlib import suppress
 from itertools import product
-from typing import Final, TypeVar
+from typing import Any, Final, TypeVar
 
 T = TypeVar("T")
 
@@ -43,13 +44,24 @@ def is_ip_address(host: str) -> bool:
 def system_addresses(host: str) -> list[str]:
     """Ask the system's resolver. Raises `socket.gaierror`, with a message that names the host."""
     try:
-        found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
+        found = _getaddrinfo(host)
     except (OSError, UnicodeError) as error:
         code = getattr(error, "errno", socket.EAI_NONAME)
         reason = "no name server answers" if code == socket.EAI_AGAIN else getattr(error, "strerror", str(error))
         raise _unresolved(host, code, reason) from error
     flags = socket.NI_NUMERICHOST | socket.NI_NUMERICSERV  # this keeps the scope of a link-local address
     return list(dict.fromkeys(socket.getnameinfo(address, flags)[0] for *_, address in found))
+
+
+def _getaddrinfo(host: str) -> Sequence[tuple[Any, ...]]:
+    try:
+        return socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
+    except socket.gaierror as error:
+        if error.errno == socket.EAI_AGAIN:
+            # glibc discards the IPv6 addresses if the name server ignores the query for IPv4 ones.
+            with suppress(socket.gaierror):
+                return socket.getaddrinfo(host, None, socket.AF_INET6, socket.SOCK_STREAM)
+        raise
 
 
 def _unresolved(host: str, code: int, reason: str) -> socket.gaierror:
@@ -70,7 +82,10 @@ def _look_up(host: str, lookup: Future[list[str]]) -> None:
         lookup.set_result(addresses)
 
 
-async def _resolve(host: str) -> list[str]:
+async def resolve(host: str, timeout_s: float = LOOKUP_TIMEOUT_S) -> list[str]:
+    """Return the addresses of a name, or an IP address itself. Raises `socket.gaierror`."""
+    if is_ip_address(host):
+        return [host]
     started: Future[list[str]] = Future()
     started.set_running_or_notify_cancel()  # so that no caller's time limit cancels it for the others
     lookup = _running.setdefault(host, started)
@@ -79,10 +94,10 @@ async def _resolve(host: str) -> list[str]:
     answered_s, recent = _answers.get(host, (0.0, []))
     has_recent = bool(recent) and time.monotonic() - answered_s < RECENT_S
     try:
-        async with asyncio.timeout(_SLOW_S if has_recent else LOOKUP_TIMEOUT_S):
+        async with asyncio.timeout(_SLOW_S if has_recent else timeout_s):
             return await asyncio.wrap_future(lookup)
     except TimeoutError:
-        failure = _unresolved(host, socket.EAI_AGAIN, f"no name server answered within {LOOKUP_TIMEOUT_S:g} s")
+        failure = _unresolved(host, socket.EAI_AGAIN, f"no name server answered within {timeout_s:g} s")
     except socket.gaierror as error:
         failure = error
     if has_recent and failure.errno == socket.EAI_AGAIN:
@@ -92,7 +107,7 @@ async def _resolve(host: str) -> list[str]:
 
 async def connect_by_name(host: str, connect: Callable[[str], Awaitable[T]], timeout_s: float | None) -> T:
     """Call `connect` with the host's addresses until one works. `timeout_s` excludes the look-up. Raises OSError."""
-    addresses = [host] if is_ip_address(host) else await _resolve(host)
+    addresses = await resolve(host)
     limits_s = [_FIRST_ROUND_S, timeout_s] if len(addresses) > 1 else [timeout_s]
     failures: list[OSError] = []
     for limit_s, address in product(limits_s, addresses):

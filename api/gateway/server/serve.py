@@ -49,7 +49,7 @@ from comity._api.proto import gateway_pb2
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.bounded_protobuf import add_bounded_service
 from comity._api.runtime.gc import freeze_gc
-from comity._api.runtime.listeners import bind_listeners, close_listeners, grpc_listening_address, with_mapped_networks
+from comity._api.runtime.listeners import add_grpc_ports, bind_listeners, close_listeners, with_mapped_networks
 from comity._api.runtime.renewal import RenewableCertificate, server_credentials
 from comity._api.runtime.stop_signals import stop_signals
 from comity._api.runtime.store_record import StoreRecord
@@ -293,14 +293,12 @@ async def _grpc_server(config: GatewayConfig, gateway: Gateway) -> tuple[grpc.ai
     server = grpc.aio.server(options=grpc_options(config.limits.event_streams_max))
     add_bounded_service(server, gateway_pb2.DESCRIPTOR.services_by_name["Gateway"], DeviceService(gateway))
     add_reflection(server)
-    address = grpc_listening_address(config.grpc_host, config.grpc_port)
+    add_port = server.add_insecure_port
     try:
-        if config.public_tls is None:
-            port = server.add_insecure_port(address)
-        else:
+        if config.public_tls is not None:
             public = RenewableCertificate(config.public_tls.certificate, config.public_tls.private_key)
-            port = server.add_secure_port(address, server_credentials(public))
-    except RuntimeError as error:
+            add_port = partial(server.add_secure_port, server_credentials=server_credentials(public))
+        return server, add_grpc_ports(config.grpc_host, config.grpc_port, add_port)
+    except OSError:
         await server.stop(None)
-        raise OSError(f"cannot listen on {address}: {error}") from error
-    return server, port
+        raise

@@ -7,6 +7,7 @@ peers connect: a running validator dials all the time.
 from __future__ import annotations
 
 import asyncio
+import socket
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
@@ -15,15 +16,16 @@ from typing import Any
 import grpc
 
 from comity._api.runtime.connection_errors import detail_of, explain_connection_error
-from comity._api.runtime.listeners import grpc_listening_address
+from comity._api.runtime.listeners import add_grpc_ports
 from comity._api.runtime.proxies import WITHOUT_PROXY
-from comity._nodes.config import Address, PeerEntry, ValidatorConfig
+from comity._nodes.config import PeerEntry, ValidatorConfig
 from comity._nodes.proto import peer_pb2_grpc, probe_pb2, probe_pb2_grpc
 from comity._nodes.setup.doctor import link
 from comity._nodes.setup.doctor.findings import Finding, failed, ok, warning
 from comity._nodes.setup.doctor.machine import local_address
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.transport.certificates import PeerAuthenticationFailed, PeerDirectory
+from comity._nodes.validator.transport.grpc_calls import resolved_target
 from comity._nodes.validator.transport.probe import ProbeService
 
 RETRY_S = 1.0
@@ -51,15 +53,15 @@ class PeerChecker:
         self.peers = [peer for peer in peers if peer.authority in self._cas]
         self._directory = PeerDirectory({peer.name: peer.authority for peer in self.peers}, self._cas)
 
-    def _channel(self, name: str, authority: str, address: Address) -> grpc.aio.Channel:
+    def _channel(self, name: str, authority: str, target: str) -> grpc.aio.Channel:
         credentials = grpc.ssl_channel_credentials(self._cas[authority], self._key, self._certificate)
         options = [*_OPTIONS, ("grpc.ssl_target_name_override", name)]
-        return grpc.aio.secure_channel(str(address), credentials, options=options)
+        return grpc.aio.secure_channel(target, credentials, options=options)
 
     async def is_running(self) -> bool:
         """Return whether a server with this validator's certificate listens on its peer port."""
         config = self._config
-        async with self._channel(config.name, config.authority, local_address(config.peer_address)) as channel:
+        async with self._channel(config.name, config.authority, str(local_address(config.peer_address))) as channel:
             try:
                 await probe_pb2_grpc.ProbeStub(channel).Echo(probe_pb2.EchoRequest(), timeout=link.CALL_TIMEOUT_S)
             except grpc.aio.AioRpcError as error:
@@ -84,7 +86,7 @@ class PeerChecker:
         peer_pb2_grpc.add_PeerServicer_to_server(_NotStarted(self._note_caller), server)
         credentials = grpc.ssl_server_credentials([(self._key, self._certificate)], b"".join(self._cas.values()), True)
         address = self._config.peer_address
-        server.add_secure_port(grpc_listening_address(address.host, address.port), credentials)
+        add_grpc_ports(address.host, address.port, lambda target: server.add_secure_port(target, credentials))
         await server.start()
         try:
             yield
@@ -114,19 +116,19 @@ class PeerChecker:
         return self._config.line.dial or peer.authority == self._config.authority
 
     async def _connection_error(self, peer: PeerEntry) -> str:
-        async with self._channel(peer.name, peer.authority, peer.address) as channel:
-            try:
+        try:
+            async with self._channel(peer.name, peer.authority, await resolved_target(peer.address)) as channel:
                 await link.connect(channel)
-            except grpc.aio.AioRpcError as error:
-                return explain_connection_error(detail_of(error))
+        except (grpc.aio.AioRpcError, socket.gaierror) as error:
+            return explain_connection_error(detail_of(error))
         return ""
 
     async def _measure(self, peer: PeerEntry) -> link.LinkMeasurement | str:
-        async with self._channel(peer.name, peer.authority, peer.address) as channel:
-            try:
+        try:
+            async with self._channel(peer.name, peer.authority, await resolved_target(peer.address)) as channel:
                 return await link.measure(channel)
-            except grpc.aio.AioRpcError as error:
-                return explain_connection_error(detail_of(error))
+        except (grpc.aio.AioRpcError, socket.gaierror) as error:
+            return explain_connection_error(detail_of(error))
 
     def findings(self, callers: set[str] | None) -> Iterable[Finding]:
         """Judge the probes. `callers` are the peers that have dialled this validator, or None if that is unknown."""

@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from functools import partial
 from typing import Any
+from urllib.parse import quote
 
 import grpc
 
 from comity._api.runtime.bounded_protobuf import decode_bounded
 from comity._api.runtime.connection_errors import detail_of
 from comity._api.runtime.keepalive import NODE_KEEPALIVE
+from comity._api.runtime.name_lookup import resolve
 from comity._api.runtime.proxies import WITHOUT_PROXY
-from comity._nodes.config import PeerEntry
+from comity._nodes.config import Address, PeerEntry
 from comity._nodes.proto import peer_pb2, peer_pb2_grpc
 from comity._nodes.validator.transport.certificates import PeerAuthenticationFailed
 from comity._nodes.validator.transport.fetch_tunnel import FETCH_IDLE_S
@@ -24,8 +27,8 @@ from comity._nodes.validator.transport.protocol_versions import IncompatibleVers
 PEER_SERVICE = peer_pb2.DESCRIPTOR.services_by_name["Peer"]
 # TCP, TLS, HTTP/2 and our own greeting take up to five round trips.
 WELCOME_TIMEOUT_S = 10.0
-# This includes the look-up, in which gRPC waits for a name server that ignores one family. Its own limits end sooner,
-# and name the cause.
+# For the look-up, which waits for a name server that ignores one family, and again for the connection. The limits of
+# the resolver and of gRPC end sooner, and name the cause.
 CONNECT_TIMEOUT_S = 45.0
 # A relay acknowledges TCP for a peer that is gone, so only an unanswered ping reveals it. A snapshot's connection has
 # no such limit, because its pings wait behind its data.
@@ -56,10 +59,11 @@ STREAM_ENDS = (
 )
 
 
-def open_channel(
+@asynccontextmanager
+async def open_channel(
     peer: PeerEntry, cas: bytes, key: bytes, certificate: bytes, more_options: Sequence[tuple[str, Any]] = ()
-) -> grpc.aio.Channel:
-    """Return a channel on which only that peer, certified by one of `cas`, can answer."""
+) -> AsyncIterator[grpc.aio.Channel]:
+    """Open a channel on which only that peer, certified by one of `cas`, can answer."""
     if not cas:
         # With no certificate at all, gRPC would trust the system's CAs.
         raise PeerAuthenticationFailed(
@@ -72,7 +76,21 @@ def open_channel(
         ("grpc.use_local_subchannel_pool", 1),
     ]
     credentials = grpc.ssl_channel_credentials(cas, key, certificate)
-    return grpc.aio.secure_channel(str(peer.address), credentials, options=options)
+    async with grpc.aio.secure_channel(await resolved_target(peer.address), credentials, options=options) as channel:
+        yield channel
+
+
+async def resolved_target(address: Address) -> str:
+    """Look the name up for gRPC, which finds no IPv6 address if the name server ignores the query for IPv4 ones.
+
+    Raises `socket.gaierror`.
+    """
+    hosts = await resolve(address.host, CONNECT_TIMEOUT_S)
+    if not any(":" in host for host in hosts):
+        return "ipv4:" + ",".join(f"{host}:{address.port}" for host in hosts)
+    # A list has one family, so IPv4 addresses take their mapped form.
+    hosts = [host if ":" in host else f"::ffff:{host}" for host in hosts]
+    return "ipv6:" + ",".join(f"[{quote(host, safe=':')}]:{address.port}" for host in hosts)
 
 
 def open_exchange(channel: grpc.aio.Channel) -> Any:
@@ -82,7 +100,7 @@ def open_exchange(channel: grpc.aio.Channel) -> Any:
 
 
 async def fetch_directly(
-    connect: Callable[[], grpc.aio.Channel], request: peer_pb2.FetchRequest
+    connect: Callable[[], AbstractAsyncContextManager[grpc.aio.Channel]], request: peer_pb2.FetchRequest
 ) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
     """Yield a peer's response to a snapshot request. Raises PeerFailed."""
     try:

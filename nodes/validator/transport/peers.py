@@ -20,6 +20,7 @@ import asyncio
 import contextlib
 import random
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping
+from functools import partial
 from typing import Any
 
 import grpc
@@ -29,7 +30,7 @@ from comity._api.gateway.supervisor import task_is_cancelled
 from comity._api.runtime.backoff import Backoff
 from comity._api.runtime.bounded_protobuf import add_bounded_service
 from comity._api.runtime.connection_errors import ReachabilityTracker, detail_of
-from comity._api.runtime.listeners import grpc_listening_address
+from comity._api.runtime.listeners import add_grpc_ports
 from comity._api.runtime.renewal import RENEWAL_CHECK_S, RenewableCertificate, server_credentials
 from comity._nodes.config import PeerEntry, ValidatorConfig
 from comity._nodes.proto import peer_pb2, peer_pb2_grpc
@@ -191,13 +192,10 @@ class PeerTransport:
         self._server = grpc.aio.server(options=SERVER_OPTIONS)
         add_bounded_service(self._server, PEER_SERVICE, _Servicer(self))
         ProbeService(self._network, lambda context: self._directory.identify(context)).add_to(self._server)
-        address = grpc_listening_address(self._config.peer_address.host, self._config.peer_address.port)
-        try:
-            bound = self._server.add_secure_port(address, credentials)
-        except RuntimeError as error:
-            raise OSError(f"cannot listen on {address}") from error
-        if not bound:
-            raise OSError(f"cannot listen on {address}")
+        address = self._config.peer_address
+        add_grpc_ports(
+            address.host, address.port, partial(self._server.add_secure_port, server_credentials=credentials)
+        )
         await self._server.start()
         self._checking = asyncio.create_task(self._check_streams(), name="peer streams")
         self._renewing = asyncio.create_task(self._follow_renewals(), name="certificate")
@@ -286,7 +284,9 @@ class PeerTransport:
             async for piece in pieces:
                 yield piece
 
-    def _channel(self, peer: PeerEntry, *more_options: tuple[str, Any]) -> grpc.aio.Channel:
+    def _channel(
+        self, peer: PeerEntry, *more_options: tuple[str, Any]
+    ) -> contextlib.AbstractAsyncContextManager[grpc.aio.Channel]:
         return open_channel(peer, self._cas[peer.authority], *self._own.pair, more_options)
 
     async def serve_fetch(self, request: peer_pb2.FetchRequest, context: Any) -> None:

@@ -63,6 +63,18 @@ def partly_silent_resolver(folder):
         wait_until_ready(node)
 
 
+def resolver_that_ignores_a(folder):
+    names = {"kz-kgd-1.test": ["fd00::1"], "cn-gacc-1.test": ["fd00::2"]}
+    network = found(folder, "fd00::1", "fd00::2")
+    office.NameServer(RESOLVER, names, ignored=(office.A,))
+    for node in network.validators:
+        edit(node, "0.0.0.0", "[::]")
+        start(node)
+    for node in network.validators:
+        url = f"http://[::1]:{node.http_address.port}/readyz"
+        wait_until(lambda url=url: httpx.get(url).is_success, node.name, retry_on=httpx.HTTPError)
+
+
 def names_of_this_machine(folder):
     network = found(folder, "10.0.0.1", "10.0.0.2", "10.0.0.3")
     shell("ip address add fd00::3/64 dev lo")
@@ -113,6 +125,10 @@ def small_mtu(folder):
 
 def test_validators_name_a_silent_resolver_and_connect_through_one_that_ignores_aaaa(tmp_path):
     run_isolated(partly_silent_resolver, tmp_path)
+
+
+def test_validators_on_ipv6_connect_through_a_resolver_that_ignores_a(tmp_path):
+    run_isolated(resolver_that_ignores_a, tmp_path)
 
 
 def test_others_reach_nodes_that_listen_at_their_machines_name(tmp_path):

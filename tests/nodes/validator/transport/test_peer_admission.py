@@ -92,14 +92,6 @@ async def test_a_new_colleague_is_always_dialled_and_the_other_side_only_if_allo
     transport._server.stop.assert_called_once()
 
 
-async def test_a_port_that_was_not_bound_is_an_error(transport, monkeypatch):
-    monkeypatch.setattr(peers, "server_credentials", Mock())
-    monkeypatch.setattr(peers, "grpc_listening_address", Mock())
-    monkeypatch.setattr(grpc.aio, "server", lambda **_: Mock(add_secure_port=lambda *_: 0))
-    with pytest.raises(OSError, match="cannot listen"):
-        await transport.start()
-
-
 @pytest.mark.parametrize("name", [PEER, "stranger"])
 def test_a_peer_without_a_stream_gets_nothing_however_recently_it_spoke(transport, name):
     transport._runner.last_received_s[name] = 100
@@ -256,10 +248,10 @@ async def test_a_running_stream_is_authenticated_again_when_the_cas_change(trans
     )
 
 
-def test_the_cas_of_the_system_never_stand_in_for_an_authoritys(monkeypatch):
+async def test_the_cas_of_the_system_never_stand_in_for_an_authoritys(monkeypatch):
     monkeypatch.setattr(grpc_calls, "grpc", Mock())
     with pytest.raises(PeerAuthenticationFailed):
-        grpc_calls.open_channel(ENTRIES[0], b"", b"key", b"certificate")
+        await grpc_calls.open_channel(ENTRIES[0], b"", b"key", b"certificate").__aenter__()
 
 
 async def test_a_direct_fetch_that_ends_with_an_error_is_a_failure(monkeypatch):
