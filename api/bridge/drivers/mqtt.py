@@ -27,8 +27,9 @@ If mosquitto crashes, it loses the messages that it has queued since it last sav
 EMQX keeps only 1,000 messages, and keeps a 3.1.1 session for two hours. Raise `mqtt.max_mqueue_len` and
 `mqtt.session_expiry_interval`, and leave `mqtt.mqueue_store_qos0` on.
 
-A position without a time is lost if it has waited in the session, because nobody knows when the truck was there. With
-MQTT 3.1.1, the bridge can tell that only of the first `max_inflight_messages`. So use MQTT 5, or send a time.
+A position without a time is lost if it has waited at the broker, because nobody knows when the truck was there. It
+waits while the bridge is disconnected or cannot store messages. With MQTT 3.1.1, the bridge recognises only the first
+`max_inflight_messages` after connecting, and distrusts up to 30 seconds after a stall. So use MQTT 5, or send a time.
 
 To divide a large fleet among several bridges, a topic or an `interface` may be a shared subscription, such as
 `$share/bridges/uagv`. Have the broker send all messages of one truck to the same bridge.
@@ -53,6 +54,7 @@ from paho.mqtt.client import Client, MQTTMessage
 from comity._api.bridge.drivers.mqtt_connection import (
     CONNECT_TIMEOUT_S,
     KEEPALIVE_S,
+    MAX_LIVE_DELAY_S,
     MQTT_5,
     Broker,
     BrokerConnection,
@@ -100,7 +102,7 @@ class Message(NamedTuple):
     # The packet identifier (0 with QoS 0) and the DUP flag. A redelivery has the flag, and keeps its identifier.
     packet_id: int | None = None
     redelivered: bool = False
-    # Published while the bridge was not connected, and kept in its session.
+    # Kept by the broker while the bridge was not connected, or was late with its acknowledgements.
     queued: bool = False
 
     @property
@@ -284,10 +286,18 @@ class MqttListener:
                     continue
                 if is_retry:
                     self._health.recovered("disk")
-                for each in group:
-                    if each.qos and each.client.is_connected():
-                        each.client.ack(each.message.packet_id or 0, each.qos)
+                self._acknowledge(group)
                 break
+
+    def _acknowledge(self, group: list[_QueuedMessage]) -> None:
+        delay_s = (time.time_ns() // 1_000_000 - group[0].message.come_ms) / 1000
+        # New messages also wait for as long as the broker is sending older ones.
+        is_behind = delay_s > MAX_LIVE_DELAY_S or any(each.message.queued for each in group)
+        if is_behind and (connection := self._connection) is not None:
+            connection.mark_backlog(delay_s)
+        for each in group:
+            if each.qos and each.client.is_connected():
+                each.client.ack(each.message.packet_id or 0, each.qos)
 
     def _group(self) -> list[_QueuedMessage]:
         first = self._waiting.get()

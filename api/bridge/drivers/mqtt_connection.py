@@ -19,11 +19,16 @@ from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode, MQTTProtocolVersi
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties, VariableByteIntegers
 from paho.mqtt.reasoncodes import ReasonCode
+from paho.mqtt.subscribeoptions import SubscribeOptions
 
 from comity._api.runtime.proxies import tls_context
 
 KEEPALIVE_S: Final = 30
 CONNECT_TIMEOUT_S: Final = 5.0
+# A message is not live if the broker may have held it back for longer than this.
+MAX_LIVE_DELAY_S: Final = 5.0
+# Without subscription identifiers, a backlog is assumed to last as long as its cause, but at most this long.
+_MAX_BACKLOG_S: Final = 30.0
 MQTT_5, MQTT_3 = "5", "3.1.1"
 # MQTT 5.0, 3.1.2.11.2: with this interval the session does not expire.
 _SESSION_NEVER_EXPIRES: Final = 0xFFFFFFFF
@@ -35,7 +40,7 @@ _MAX_SUBSCRIPTION_ID: Final = 268_435_455
 # Reason codes of MQTT 5.0, table 2-6.
 _NO_SUBSCRIBERS, _UNSUPPORTED_VERSION, _BAD_PASSWORD, _NOT_AUTHORISED, _TAKEN_OVER = 0x10, 0x84, 0x86, 0x87, 0x8E
 
-# Gets the client that must acknowledge a message, the message, and whether it has waited in the broker's session.
+# Gets the client that must acknowledge a message, the message, and whether it has waited at the broker.
 MessageCallback = Callable[[Client, MQTTMessage, bool], None]
 
 
@@ -203,8 +208,12 @@ class BrokerConnection:
         self._command_topic = ""
         self._awaited: tuple[Confirmation, threading.Event] | None = None
         self._take_message = on_message
-        # It marks this connection's subscriptions, and is 0 unless a stored session may have earlier ones.
+        self._has_subscription_ids = False
+        # It marks the subscriptions in force, and is 0 unless the broker may have messages for earlier ones.
         self._subscription_id = 0
+        self._subscription_id_since_s = time.monotonic()
+        self._backlog_until_s = -math.inf
+        self._topics: set[str] = set()
         self._has_subscribed = False
         self._subscribing = threading.Lock()
         self._on_subacks: dict[int | None, Callable[[list[ReasonCode]], None]] = {}
@@ -271,7 +280,8 @@ class BrokerConnection:
 
     def _on_connect(self, _: Client, __: Any, flags: ConnectFlags, reason: ReasonCode, offers: Any) -> None:
         self.session_present = flags.session_present
-        if self.session_present and self.version == MQTT_5 and getattr(offers, "SubscriptionIdentifierAvailable", True):
+        self._has_subscription_ids = self.version == MQTT_5 and getattr(offers, "SubscriptionIdentifierAvailable", True)
+        if self.session_present and self._has_subscription_ids:
             self._subscription_id = random.randint(1, _MAX_SUBSCRIPTION_ID)
         self._connack.put(reason)
 
@@ -291,14 +301,32 @@ class BrokerConnection:
             self._take_message(client, message, self._was_queued(message))
 
     def _was_queued(self, message: MQTTMessage) -> bool:
-        """Return whether the broker has kept a message from before this connection.
+        """Return whether the broker has kept a message from before this connection, or before `mark_backlog`.
 
         A message has the identifier of the subscription that was in force when the broker received it (MQTT 5.0,
         3.3.4). Without identifiers, only those are recognised that the broker sends ahead of its SUBACK.
         """
         if self._subscription_id:
             return self._subscription_id not in getattr(message.properties, "SubscriptionIdentifier", ())
-        return self.session_present and not self._has_subscribed
+        return (self.session_present and not self._has_subscribed) or time.monotonic() < self._backlog_until_s
+
+    def mark_backlog(self, delay_s: float) -> None:
+        """Count what the broker holds now as queued, because acknowledgements are `delay_s` late.
+
+        A broker sends only so many unacknowledged messages, and the rest look new when they finally come. So the
+        subscriptions get another identifier, unless theirs is too recent for any of its messages to be late.
+        """
+        now_s = time.monotonic()
+        if not self._has_subscription_ids:
+            if delay_s > MAX_LIVE_DELAY_S:
+                self._backlog_until_s = max(self._backlog_until_s, now_s + min(delay_s, _MAX_BACKLOG_S))
+            return
+        with self._subscribing:
+            if self._topics and now_s - self._subscription_id_since_s > MAX_LIVE_DELAY_S:
+                self._subscription_id = self._subscription_id % _MAX_SUBSCRIPTION_ID + 1
+                self._subscription_id_since_s = now_s
+                no_retained = SubscribeOptions(qos=1, retainHandling=SubscribeOptions.RETAIN_DO_NOT_SEND)
+                self._send_subscription([(topic, no_retained) for topic in sorted(self._topics)])
 
     def _on_publish(self, _: Client, __: Any, packet_id: int, reason: ReasonCode, ___: Any) -> None:
         # Set in the network thread, so that it is known before `ended` is set.
@@ -319,13 +347,17 @@ class BrokerConnection:
         if not topics:
             on_answer([])
             return
+        with self._subscribing:
+            self._topics.update(topics)
+            self._on_subacks[self._send_subscription([(topic, 1) for topic in topics])] = on_suback
+
+    def _send_subscription(self, topics: list[tuple[str, int]] | list[tuple[str, SubscribeOptions]]) -> int | None:
+        """Subscribe under the current identifier, and return the packet's id."""
         properties = None
         if self._subscription_id:
             properties = Properties(PacketTypes.SUBSCRIBE)  # type: ignore[no-untyped-call]
             properties.SubscriptionIdentifier = self._subscription_id
-        with self._subscribing:
-            _, packet_id = self._client.subscribe([(topic, 1) for topic in topics], properties=properties)
-            self._on_subacks[packet_id] = on_suback
+        return self._client.subscribe(topics, properties=properties)[1]
 
     def subscribe_and_wait(self, topics: Sequence[str], timeout_s: float) -> None:
         """Subscribe, and return when the broker has granted every topic. Raises BrokerRefused."""

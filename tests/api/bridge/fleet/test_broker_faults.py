@@ -7,17 +7,19 @@ import itertools
 import queue
 import socket
 import threading
-from collections.abc import Container, Iterator
+import time
+from collections.abc import Callable, Container, Iterator
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
-from comity._api.bridge.drivers import mqtt
+from comity._api.bridge.drivers import mqtt, mqtt_connection
 from comity._api.bridge.drivers.mqtt import Broker, BrokerRefused, Message, MqttListener, publish_once, try_broker
 from comity._api.bridge.drivers.mqtt_connection import connect
 from comity._api.bridge.health import DeviceHealth
@@ -26,7 +28,7 @@ from tests.api.bridge.drivers.jt808_and_seals_support import FILE
 from tests.api.bridge.fleet.fleet_runner_support import publish
 from tests.support.commands import run_command
 from tests.support.lanes.fleets import mosquitto
-from tests.support.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S, wait_until
 
 NOW = datetime.datetime.now(datetime.UTC)
 
@@ -52,11 +54,8 @@ class Listening:
 @contextmanager
 def listening(broker: Broker, topic: str = "trucks/#", **options: Any) -> Iterator[Listening]:
     bridge = Listening(broker, topic, **options)
-    bridge.listener.start()
-    try:
+    with running(bridge.listener):
         yield bridge
-    finally:
-        bridge.listener.stop()
 
 
 def test_a_command_counts_only_if_the_broker_passes_it_on(tmp_path: Path) -> None:
@@ -229,6 +228,87 @@ def test_messages_that_have_waited_in_the_session_are_not_live(
             while len(messages) < 21:
                 messages += bridge.received.get(timeout=PATIENCE_S)
     assert [each.payload for each in messages if each.is_live] == [b"now"]
+
+
+@pytest.mark.parametrize("keep_session", [True, False])
+@pytest.mark.parametrize(("version", "topic"), [("5", "trucks/#"), ("5", "$share/all/trucks/#"), ("3.1.1", "trucks/#")])
+def test_messages_that_the_broker_held_back_while_the_disk_was_full_are_not_live(
+    tmp_path: Path, advance: Callable[[int], int], version: str, topic: str, keep_session: bool
+) -> None:
+    messages: list[Message] = []
+    has_space = threading.Event()
+
+    def take(batch: list[Message]) -> None:
+        if not has_space.is_set():
+            raise OSError("the disk is full")
+        messages.extend(batch)
+
+    with mosquitto(tmp_path, "max_inflight_messages 2\n") as server:
+        logged: queue.Queue[str] = queue.Queue()
+        broker = replace(server.broker, version=version)
+        listener = MqttListener(broker, [topic], take, logged.put, keep_session=keep_session)
+        with running(listener):
+            logged.get(timeout=PATIENCE_S)
+            publish(server, [("trucks/1", b"held")] * 30)
+            logged.get(timeout=PATIENCE_S)
+            freed_ms = advance(600)
+            has_space.set()
+            wait_until(lambda: len(messages) == 30)
+            advance(600)
+            publish(server, [("trucks/1", b"now")])
+            wait_until(lambda: len(messages) == 31)
+
+    assert [each.payload for each in messages if each.is_live and each.come_ms >= freed_ms] == [b"now"]
+
+
+def test_messages_that_wait_behind_a_long_backlog_are_not_live(tmp_path: Path, advance: Callable[[int], int]) -> None:
+    messages: list[Message] = []
+    with mosquitto(tmp_path, "max_inflight_messages 1\n") as server:
+        with listening(server.broker) as before:
+            before.wait_for_log("connected")
+        publish(server, [("trucks/1", b"backlog")] * 10)
+        logged: queue.Queue[str] = queue.Queue()
+
+        def take(batch: list[Message]) -> None:
+            if not messages:
+                logged.get(timeout=PATIENCE_S)
+                publish(server, [("trucks/1", b"behind it")])
+            advance(1)
+            messages.extend(batch)
+
+        with running(MqttListener(server.broker, ["trucks/#"], take, logged.put)):
+            wait_until(lambda: len(messages) == 11)
+
+    assert [each.payload for each in messages if each.is_live] == []
+
+
+@contextmanager
+def running(listener: MqttListener) -> Iterator[None]:
+    listener.start()
+    try:
+        yield
+    finally:
+        listener.stop()
+
+
+@pytest.fixture
+def advance(monkeypatch: pytest.MonkeyPatch) -> Callable[[int], int]:
+    """A function that puts the driver's clocks forward by some seconds, and returns the time in milliseconds."""
+    lead_s = 0
+    clock = SimpleNamespace(
+        sleep=time.sleep,
+        monotonic=lambda: time.monotonic() + lead_s,
+        time_ns=lambda: time.time_ns() + lead_s * 1_000_000_000,
+    )
+
+    def advance_by(seconds: int) -> int:
+        nonlocal lead_s
+        lead_s += seconds
+        return int(clock.time_ns()) // 1_000_000
+
+    for module in (mqtt, mqtt_connection):
+        monkeypatch.setattr(module, "time", clock)
+    return advance_by
 
 
 @pytest.fixture
