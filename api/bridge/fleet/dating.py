@@ -35,12 +35,19 @@ def lacks_own_time(report: Report, message: Message) -> bool:
     return has_unusable_time(report, message) or report.at_ms > message.come_ms + _CLOCK_LEAD_MS
 
 
+def has_stale_place(report: Report, message: Message) -> bool:
+    """Return whether neither its own time nor its live delivery says when the truck was at a report's place."""
+    may_be_old = report.may_be_stored or not message.is_live
+    return report.place is not None and may_be_old and lacks_own_time(report, message)
+
+
+def has_wrong_clock(report: Report, message: Message) -> bool:
+    """Return whether a place is lost although its device has given it a time."""
+    return report.at_ms != UNDATED and has_stale_place(report, message)
+
+
 def without_stale_place(report: Report, message: Message) -> Report:
-    """Leave out a place unless its own time, or else its live delivery, says when the truck was there."""
-    is_stale = (report.may_be_stored and has_unusable_time(report, message)) or (
-        not message.is_live and lacks_own_time(report, message)
-    )
-    if report.place is None or not is_stale:
+    if not has_stale_place(report, message):
         return report
     remark = "; ".join(filter(None, (report.remark, "position ignored: it has no usable time, and may be old")))
     return replace(report, place=None, speed_mm_s=None, remark=remark)

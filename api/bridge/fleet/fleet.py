@@ -259,6 +259,8 @@ class Fleet:
             self.last_message_ms[who] = message.come_ms
         elif not (reports := self._dated_retained(who, reports, message, unusable)):
             return taken
+        if any(dating.has_wrong_clock(each, message) for each in reports):
+            self._on_unknown_alarm(who, f"'wrong clock' of {reports[0].device}, whose positions are left out")
         reports = tuple(dating.without_stale_place(each, message) for each in reports)
         if state.events or len(taken) > 1:
             state, is_repetition = _track_event(state, f"{source.name} {reports[0].device}", digest, reports, message)
@@ -275,11 +277,11 @@ class Fleet:
     def _dated_retained(
         self, truck: str, reports: tuple[Report, ...], message: Message, unusable: list[tuple[str, str]]
     ) -> tuple[Report, ...]:
-        """Return the reports of a retained message that have their own time, and show the others' alarms."""
+        """Return a retained will, or the retained reports that have their own time, and show the others' alarms."""
         dated = []
         for report in reports:
-            if not dating.lacks_own_time(report, message):
-                # A retained will is the present state of the connection, however old its timestamp.
+            # A retained will is the present state of the connection, whatever its timestamp.
+            if report.by_broker or not dating.lacks_own_time(report, message):
                 dated.append(replace(report, is_retained=not report.by_broker))
                 continue
             unusable.append(("retained", f"{truck}: a retained message is not signed: it has no usable time"))

@@ -30,9 +30,9 @@ seconds, and one report that the truck has reached the border.
 - If a device reports a time that is unreadable, in the future or over 30 days old, the bridge uses the time at which
   the message reached it. For an incident, it mentions that in the `note`, unless the time was in the future.
 - **Only a live position is dated in that way.** One that was buffered by the device, queued by the broker or delivered
-  again is left out, but its alarm is signed.
+  again is left out, as is any from Traccar, but its alarm is signed. The officers see the wrong clock.
 - **A retained message without a usable time signs nothing**, because it may be from an earlier trip. Its alarm stays in
-  the officers' queue for a day.
+  the officers' queue for a day. A retained will is signed, because the truck is still disconnected.
 - The bridge prints each rejection. It stops signing when a journey ends, and resumes within minutes if the truck is
   sent back.
 """

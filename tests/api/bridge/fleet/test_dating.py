@@ -9,7 +9,7 @@ import pytest
 from paho.mqtt.publish import single
 
 from comity._api.bridge.counters import BridgeCounters
-from comity._api.bridge.drivers import jt808, trackers
+from comity._api.bridge.drivers import jt808, trackers, vda5050
 from comity._api.bridge.drivers.mqtt import Message, MqttListener
 from comity._api.bridge.fleet.fleet import Fleet, MessageSource, TruckConfig
 from comity._api.bridge.fleet.inbox import Inbox
@@ -27,6 +27,7 @@ SOURCES = [
     MessageSource("own", ("own/#",), partial(trackers.read_message, alarms=ALARMS)),
     MessageSource("traccar", ("traccar",), partial(trackers.read_traccar, alarms=ALARMS)),
     MessageSource("jt808", ("jt808",), jt808.read),
+    MessageSource("vda5050", ("uagv/#",), partial(vda5050.read, maps={})),
 ]
 PLACE = {"latitude": 46.6, "longitude": 82.7}
 ALARM_AT_PLACE = {"device": "1", "alarms": ["door"], **PLACE}
@@ -38,7 +39,7 @@ class Bridge:
     def __init__(self):
         self.results, self.unsigned_alarms, self.inbox = [], [], Inbox(None)
         self.fleet = Fleet(
-            [TruckConfig(TRUCK, {source.name: "1" for source in SOURCES})],
+            [TruckConfig(TRUCK, {source.name: "1" for source in SOURCES} | {"vda5050": "maker/1"})],
             SOURCES,
             FleetRules(),
             self.inbox,
@@ -109,6 +110,7 @@ def test_a_delayed_report_without_a_time_keeps_its_alarm_and_loses_its_place(bri
     bridge.take("own/1", ALARM_AT_PLACE, **{delivery: True})
     assert bridge.fix_times == []
     assert bridge.incidents == [(CURRENT, {"code": "07", "note": DATED_BY_ARRIVAL})]
+    assert bridge.unsigned_alarms == []
 
 
 @pytest.mark.parametrize(("after_ms", "count"), [(-DAY_MS // 2, 1), (1000, 1), (DAY_MS // 3, 0)])
@@ -150,3 +152,25 @@ def test_a_terminals_buffered_place_is_not_dated_by_its_arrival(bridge):
     location = {"alarm": 0, "status": 3, "latitude": 46_600_000, "longitude": 82_700_000, "time": "000101080000"}
     bridge.take("jt808", {"header": {"msg_id": jt808.POSITIONS, "phone": "1"}, "body": {"location": [location]}})
     assert bridge.fix_times == []
+
+
+def test_buffered_places_from_a_clock_that_is_ahead_are_left_out(bridge):
+    for minutes in (180, 150, 120):
+        bridge.take("traccar", forwarded(START_MS + DAY_MS // 3 - minutes * MINUTE_MS))
+    assert bridge.fix_times == []
+    assert set(bridge.unsigned_alarms) == {"'wrong clock' of 1, whose positions are left out"}
+
+
+def test_a_terminals_batch_from_a_clock_that_is_ahead_is_left_out(bridge):
+    location = {"alarm": 0, "status": 3, "latitude": 46_600_000, "longitude": 82_700_000, "time": "600101080000"}
+    bridge.take("jt808", {"header": {"msg_id": jt808.POSITIONS, "phone": "1"}, "body": {"location": [location]}})
+    assert bridge.fix_times == []
+
+
+@pytest.mark.parametrize("timestamp", [None, "2000-01-01T00:00:00Z", "2099-01-01T00:00:00Z"])
+def test_a_retained_will_is_signed_once_whatever_its_time(bridge, timestamp):
+    will = {"timestamp": timestamp, "connectionState": "CONNECTIONBROKEN"}
+    for _ in range(2):
+        bridge.take("uagv/v2/maker/1/connection", will, retained=True)
+    assert [movement for movement, _ in bridge.incidents] == [CURRENT]
+    assert bridge.unsigned_alarms == []
