@@ -43,9 +43,11 @@ _REFUSALS: Final = (
     "BadUserAccessDenied",
     "BadWriteNotSupported",
 )
-# OPC 10000-4, StatusCode: the bits that name the status, and those that mark a value as stuck at its upper limit.
+# OPC 10000-4, StatusCode: the bits that name the status, and those that say at which limit a value is stuck.
 _STATUS_NAME_BITS: Final = 0xFFFF0000
+_LIMIT_BITS: Final = 0x0F00
 _AT_UPPER_LIMIT: Final = 0x0600
+_CONSTANT: Final = 0x0700
 _HINTS: Final = {
     "No matching endpoints": "set `security` and `security_mode` to what the server offers",
     "BadUserAccessDenied": "check `username` and `password_file`",
@@ -114,17 +116,20 @@ async def find_node(client: Any, node_id: str) -> Any:
     raise ValueError(f"has no namespace {found['uri']}, only {', '.join(namespaces)}")
 
 
-async def read_measured(client: Any, nodes: Sequence[Any]) -> list[Any]:
+async def read_measured(client: Any, nodes: Sequence[Any], may_be_constant: Sequence[Any] = ()) -> list[Any]:
     """Read variables in one request. Raises UaStatusCodeError unless the status of each is plainly Good.
 
-    The other good statuses, such as GoodLocalOverride, mark a value that was not measured.
+    The other good statuses, such as GoodLocalOverride, mark a value that was not measured. So does the limit
+    Constant, which is normal only for the nodes that `may_be_constant`.
     """
     from asyncua.ua.status_codes import StatusCodes
     from asyncua.ua.uaerrors import UaStatusCodeError
 
     answers = await client.read_attributes(nodes)
-    for status in (each.StatusCode.value for each in answers):
-        is_at_limit = status & _AT_UPPER_LIMIT == _AT_UPPER_LIMIT
+    for node, answer in zip(nodes, answers, strict=True):
+        status = answer.StatusCode.value
+        limit = status & _LIMIT_BITS
+        is_at_limit = limit == _AT_UPPER_LIMIT or (limit == _CONSTANT and node not in may_be_constant)
         if fault := status & _STATUS_NAME_BITS or (StatusCodes.BadOutOfRange if is_at_limit else 0):
             raise UaStatusCodeError(fault)  # type: ignore[no-untyped-call]
     return [None if each.Value is None else each.Value.Value for each in answers]

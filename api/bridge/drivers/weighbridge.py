@@ -347,7 +347,8 @@ async def _read_weighing(client: Any, weight: Any, parts: dict[str, Any], value:
     names = [name for name in _QUALIFIERS if name in parts]
     qualifiers = [parts[name] for name in names]
     # The variable itself has the sensor's status, even if the mass is taken from one of its properties.
-    values = await read_measured(client, [*qualifiers, parts.get(value, weight), weight, *qualifiers])
+    nodes = [*qualifiers, parts.get(value, weight), weight, *qualifiers]
+    values = await read_measured(client, nodes, [parts[name] for name in names if name != "WeightStable"])
     before, after = (dict(zip(names, each, strict=False)) for each in (values, values[len(names) + 2 :]))
     raised = {name for each in (before, after) for name, flag in each.items() if flag is not False}
     if raised & {"Overload", "Underload"}:

@@ -14,6 +14,7 @@ from comity._api.bridge.drivers.indicators.a_and_d import labelled_weighing
 from comity._api.bridge.drivers.indicators.driver import Driver, Weighing
 
 _STABLE_LAMP, _HOLD_LAMP, _ZERO_LAMP = 0x40, 0x10, 0x01
+_NO_LAMPS = (0x00, 0xFF)
 
 
 class CasDriver(Driver):
@@ -22,13 +23,15 @@ class CasDriver(Driver):
     def parse(self, found: re.Match[bytes]) -> Weighing:
         state, label, lamps, number, unit = (part.decode() for part in found.groups())
         weighing = labelled_weighing(state, label, f"{number} {unit}")
-        return replace(weighing, stable=False) if weighing.stable and _is_held(ord(lamps)) else weighing
+        is_loaded = (weighing.gross_g or weighing.net_g or 0) > 0
+        return replace(weighing, stable=False) if weighing.stable and _is_held(ord(lamps), is_loaded) else weighing
 
 
-def _is_held(lamps: int) -> bool:
-    """Return whether a stable load is only what the HOLD key has frozen on the display.
+def _is_held(lamps: int, is_loaded: bool) -> bool:
+    """Return whether a stable mass may be only what the HOLD key has frozen on the display.
 
-    The manuals do not say whether a lit lamp is 1 or 0. Under a stable load, STABLE is lit and ZERO is not.
+    The manuals do not say whether a lit lamp is 1 or 0. So HOLD must differ from STABLE, and under a load ZERO must
+    too. Otherwise HOLD is lit, or the other lamps show a platform that has moved on from the displayed mass.
     """
     stable, hold, zero = (bool(lamps & lamp) for lamp in (_STABLE_LAMP, _HOLD_LAMP, _ZERO_LAMP))
-    return hold == stable != zero
+    return lamps not in _NO_LAMPS and (hold == stable or (is_loaded and zero == stable))

@@ -131,6 +131,28 @@ async def test_a_mass_read_while_unstable_is_ignored(
     assert (weighing.gross_g if weighing.stable else None) == mass_g
 
 
+async def weighed_with_a_constant(constant: str) -> Any:
+    values = {"Gross": 32_000.0, "WeightStable": True, "Tare": 0.0, "EngineeringUnits": unit_of(b"KGM")}
+
+    class Answers:
+        async def read_attributes(self, names: list[str]) -> list[ua.DataValue]:
+            statuses = [ua.StatusCode(0x0700 if name == constant else 0) for name in names]
+            return [ua.DataValue(ua.Variant(values[name]), each) for name, each in zip(names, statuses, strict=True)]
+
+    return await weighbridge._read_weighing(Answers(), "Gross", {name: name for name in values}, "Gross")
+
+
+@pytest.mark.parametrize("setting", ["EngineeringUnits", "Tare"])
+async def test_a_setting_of_the_scale_may_be_constant(setting: str) -> None:
+    assert (await weighed_with_a_constant(setting)).gross_g == 32_000_000
+
+
+@pytest.mark.parametrize("measured", ["Gross", "WeightStable"])
+async def test_what_the_scale_measures_may_not_be_constant(measured: str) -> None:
+    with pytest.raises(ua.UaStatusCodeError):
+        await weighed_with_a_constant(measured)
+
+
 async def test_a_mass_counts_only_with_the_status_and_the_unit_that_it_came_with() -> None:
     """The cases share one server, which takes seconds to start."""
     at_upper_limit = 0x0600
