@@ -23,11 +23,13 @@ import re
 
 from comity._api.documents.formats.tabular.grid import Cell, Kind
 from comity._api.messages import Message
-from comity._ledger.parsing.codes import is_spreadsheet_number
+from comity._ledger.parsing.codes import normalise_code
 from comity._ledger.parsing.text import UnparsableInput
 
 EXCEL_DIGITS = 15
 _PADDED = re.compile(rf"[1-9]\d{{{EXCEL_DIGITS - 1}}}0{{3,}}", re.ASCII)
+# A spreadsheet writes one digit or a fraction before its exponent, so `2026E-15` is somebody's own number.
+_WRITTEN_AS_NUMBER = re.compile(r"[1-9](\d{0,2}[.,]\d+)?E[+-]\d{2,3}|\d{5,}[.,]0+", re.ASCII | re.IGNORECASE)
 _SERIAL_FORMAT = re.compile(r'(?:"([^"]*)")?(0+)(?:"([^"]*)")?')  # `"FV/"0000` shows 77 as FV/0077
 _SCIENTIFIC_FORMAT = re.compile(r"[#0.]+E\+0+")  # which Excel chooses when `12E3` is typed
 
@@ -48,7 +50,7 @@ def read_identifier(cell: Cell, part: str = "") -> str:
         is_long = len(cell.text.partition(".")[0].lstrip("-")) > EXCEL_DIGITS
         is_rounded = is_long or bool(_SCIENTIFIC_FORMAT.fullmatch(cell.number_format))
     else:
-        is_rounded = cell.kind is Kind.UNTYPED and bool(_PADDED.fullmatch(cell.text))
-    if is_rounded or is_spreadsheet_number(text):
+        is_rounded = cell.kind is Kind.UNTYPED and bool(_PADDED.fullmatch(text))
+    if is_rounded or _WRITTEN_AS_NUMBER.fullmatch(normalise_code(text)):
         raise UnparsableInput(Message("sheet.identifier_is_number", got=f"{text!r:.40}"))
     return text

@@ -35,6 +35,9 @@ INTACT = [
     (as_csv, str(LONG)),
     (as_csv, "1234567890123450"),
     (as_csv, "26E19"),
+    (as_csv, "6205E-2"),
+    (as_xlsx, "26E-001"),
+    (as_xlsx, "2026E-15"),
     (as_xlsx, "26652000000010900000"),
     (as_xlsx, 123456789012345),
 ]
@@ -69,14 +72,15 @@ def test_an_intact_invoice_number_is_read(save, number):
     "rows",
     [
         [["Invoice No: 2,6652E+19 dated 2026-11-04"], *GOODS],
+        [["Invoice No: 26652000000010900000"], *GOODS],
         [[*HEADINGS, "Invoice No."], [*WHEAT, "2.6652E+19"], [*BEEF, "2.6652E+19"]],
         [["Wagon No:", "2,6652E+11"], *GOODS],
         [[*HEADINGS, "Specification"], [*WHEAT, "6.90123E+12"], [*BEEF, "frozen"]],
     ],
-    ids=["beside its label", "in a column", "a vehicle", "a specification"],
+    ids=["beside its label", "padded beside its label", "in a column", "a vehicle", "a specification"],
 )
 def test_a_destroyed_identifier_is_refused_wherever_it_stands(rows):
-    assert codes_of(read(as_csv(rows))[1]) == [NUMBER]
+    assert codes_of(read(as_csv(rows), **CONFIRM)[1]) == [NUMBER]
 
 
 def test_letters_that_excel_took_for_an_exponent_are_refused():
