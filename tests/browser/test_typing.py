@@ -115,6 +115,14 @@ def test_an_amount_may_have_the_sign_of_its_own_currency_and_of_no_other(call):
     assert read == [{"value": 2_700_000}] * 3 + [{}] * 3
 
 
+def test_a_point_between_a_sign_and_its_amount_is_never_dropped(call):
+    typed = ["$0.50", "$.50", "USD.50", "50 долл."]
+
+    read = call([["en", "core/parse", "parseNumber", text, {"scale": 100, "unit": "USD"}] for text in typed])
+
+    assert read == [{"value": 50}, {}, {}, {"value": 5000}]
+
+
 def test_tolerances_can_be_typed_back_as_they_are_shown(call):
     module, name, value = "screens/registrar/parameters", "goods_tolerances", "10:15 2701:30 2710:5"
     shown = call([[language, module, "parameterValue", name, value] for language in LANGUAGES])

@@ -39,7 +39,9 @@ function readingsOf(text, unit = "", isForeign = false) {
   const typed = text.normalize("NFKC").replaceAll("。", ".").replaceAll("−", "-").replace(/\s+/g, " ").trim();
   const [, before = "", figure = "", after = ""] = typed.match(/^([^\d-]*)(.*\d)(\D*)$/) ?? [];
   const sign = `${before}${after}`.trim();
-  const bare = (!before && sign === unit) || namesCurrency(sign, unit) ? figure : typed;
+  // The point in "$.50" is a decimal one, though it could also end an abbreviation.
+  const hasUnit = (!before && sign === unit) || (!before.endsWith(".") && namesCurrency(sign, unit));
+  const bare = hasUnit ? figure : typed;
   const own = readWith(bare, SEPARATORS[language.value]);
   // The page prints no trailing zeros in a fraction, so "33,400" was not copied from a displayed 33.4.
   const isOwn = !isForeign && own !== null && !/\..*0$/.test(own);
