@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from dataclasses import asdict, replace
 from typing import Any
 from urllib.parse import quote, urlsplit
@@ -53,13 +53,23 @@ def _mqtt_barrier(table: ConfigTable, broker: Broker) -> MqttBarrier:
     return MqttBarrier(broker, topic, opened_topic=opened_topic, opened_payload=opened_payload)
 
 
-def read_other_output(table: ConfigTable, broker: Broker | None, taken: Iterable[Barrier | None]) -> Barrier:
+def read_other_output(table: ConfigTable, broker: Broker | None, taken: Sequence[Barrier | None]) -> Barrier:
     """Read an output that is described like a barrier, and must not move one of those that are `taken`."""
     key = next((each for each in ("url", "node") if each in table), "topic")
     output = read_barrier(table, broker)
     if _target(output) in map(_target, taken):
         raise table.fault(key, "expected an output of its own: this command opens another barrier of the lane")
+    if (confirmation := _confirmation(output)) and confirmation in map(_confirmation, taken):
+        raise table.fault(f"opened_{key}", "expected a confirmation of its own: another barrier gives this one too")
     return output
+
+
+def _confirmation(output: Barrier | None) -> tuple[str, str] | None:
+    if isinstance(output, MqttBarrier) and output.opened_topic:
+        return output.opened_topic, output.opened_payload
+    if isinstance(output, OpcUaBarrier) and output.opened_node:
+        return output.url, output.opened_node
+    return None
 
 
 def _target(output: Barrier | None) -> list[str | None]:

@@ -42,6 +42,24 @@ def test_settings_that_could_mislead_a_truck_are_refused(table, fault):
         devices(MQTT.format(1) + table)
 
 
+SIDE_EXIT = 'opened_topic = "post/up"\n[side_exit]\nplace = "A"\ntopic = "post/side"\nopened_topic = "post/up"\n'
+
+
+def test_two_barriers_may_not_share_a_confirmation():
+    with pytest.raises(ConfigError, match=r"side_exit\.opened_topic: expected a confirmation of its own"):
+        devices(MQTT.format(1) + SIDE_EXIT)
+
+
+def test_two_barriers_may_confirm_on_one_topic_with_different_texts():
+    assert devices(MQTT.format(1) + SIDE_EXIT + 'opened_payload = "side"').rules.side_exit.place == "A"
+
+
+def test_two_barriers_may_not_share_a_limit_switch():
+    server = 'opcua = "opc.tcp://127.0.0.1:1"\nopened_node = "ns=2;s=Up"\n'
+    with pytest.raises(ConfigError, match=r"side_exit\.opened_node: expected a confirmation of its own"):
+        devices(f'[barrier]\n{server}node = "ns=2;s=Main"\n[side_exit]\nplace = "A"\n{server}node = "ns=2;s=Side"')
+
+
 async def test_a_truck_is_sent_aside_over_mqtt_while_the_gateway_takes_no_report(tmp_path):
     tables = '[side_exit]\nplace = "A"\ntopic = "post/side"\n[trigger]\ntopic = "post/read"\n[dispatch]\ntopic = "post"'
     lane, heard, health = Scene(tmp_path), [], DeviceHealth()
