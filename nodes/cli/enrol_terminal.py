@@ -26,17 +26,22 @@ _YARD_OR_LANE = """is it a yard or a customs lane?
 A yard's place is your country, a name and a position in millionths of a degree. It cannot be a border post.
 Give any other equipment of customs --step control, besides its own steps. Only customs get offer, accept or control,
 so at a place that is no border post they need an id that begins with your authority's name."""
+_YARD_OR_CUSTOMS = """its place is no border post, so is it a yard or equipment of customs?
+  a yard:               leave out the steps offer, accept and control
+  equipment of customs: give it an id that begins with your authority's name, such as kz-kgd/ayagoz/scale-1
+  a lane at the border: give --post the name of its border post"""
 
 
 def confirm(client: Client, participant: str, payload: Mapping[Any, Any]) -> bool:
     """Exit if a terminal is incomplete. Show any warning, and ask if somebody is there to answer."""
-    from comity._contracts.queries.terminal_gaps import EXPLANATIONS
+    from comity._contracts.queries.terminal_gaps import EXPLANATIONS, Gap
 
     if "terminal" not in payload["roles"]:
         return True
     trial = client._trial("registry.enrol", participant, payload)
     if trial.get("detail") in EXPLANATIONS.values():
-        stop(f"{participant} is not enrolled: {_YARD_OR_LANE}", EXIT_USAGE)
+        advice = _YARD_OR_CUSTOMS if trial["detail"] == EXPLANATIONS[Gap.CUSTOMS_ID] else _YARD_OR_LANE
+        stop(f"{participant} is not enrolled: {advice}", EXIT_USAGE)
     warnings = trial.get("warnings", ())
     for each in warnings:
         click.secho(printable_line(f"WARNING: {participant}: {each}"), err=True, bold=True)

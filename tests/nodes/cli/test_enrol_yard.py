@@ -7,7 +7,7 @@ import pytest
 from comity._contracts.queries.signing_warnings import YARD_NAMED_LIKE_CUSTOMS
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import parse_statement
-from comity._nodes.cli import enrol_list, enrol_terminal, participant
+from comity._nodes.cli import enrol_list, enrol_terminal, participant, sending, trial
 from tests.support.commands import run_command
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.indexed_post import IndexedPost
@@ -38,7 +38,7 @@ def enrol(gateway, tmp_path, monkeypatch):
     monkeypatch.setattr("comity._nodes.cli.connection._gateway_status", lambda: None)
     run_command("keys", "new", tmp_path / "key")
 
-    def run(name, step, is_list=False, answer=None, post=PLACE):
+    def run(name, step, is_list=False, answer=None, post=PLACE, more=()):
         monkeypatch.setattr(enrol_terminal, "is_interactive", lambda: answer is not None)
         (tmp_path / "list.csv").write_text(f"id,key\n{name},{PrivateKey.generate().public.cose_key.hex()}")
         whom = ["--participant", name, "--public-key", tmp_path / "key.pub"]
@@ -46,7 +46,7 @@ def enrol(gateway, tmp_path, monkeypatch):
             whom = ["--list", tmp_path / "list.csv"]
         signer = ["--gateway=http://127.0.0.1", "--as", REGISTRAR, "--key", tmp_path / "key"]
         options = [f"--{name}={value}" for name, value in (("step", step), ("post", post)) if value]
-        return run_command("enrol", *signer, *whom, "--role=terminal", *options, input=answer), sent
+        return run_command("enrol", *signer, *whom, "--role=terminal", *options, *more, input=answer), sent
 
     return run
 
@@ -107,3 +107,23 @@ def test_steps_are_required_before_a_terminal_unless_that_would_stop_another(enr
     gateway.border.do("registry.assign_steps", REGISTRAR, gateway.terminal, {"steps": ["offer"], "reason": "a lane"})
     enrol("kz/yard-9", "load", is_list)
     assert signed == ["registry.require_steps"]
+
+
+def test_an_inland_terminal_that_is_refused_a_step_of_customs_is_not_advised_to_take_it(enrol):
+    result, sent = enrol("kz/yard-9", "accept")
+
+    assert result.exit_code == 2
+    assert "--step accept" not in result.stderr
+    assert "an id that begins with your authority's name" in result.stderr
+    assert sent == []
+
+
+@pytest.mark.parametrize(("step", "post"), [("", ""), ("load", ""), ("accept", PLACE)])
+def test_a_dry_run_refuses_the_terminals_that_the_command_refuses(enrol, gateway, monkeypatch, step, post):
+    monkeypatch.setattr(participant, "send_one", sending.send_one)
+    monkeypatch.setattr(trial, "open_client", lambda *_: nullcontext(gateway.client()))
+
+    result, _ = enrol("kz/yard-9", step, post=post, more=["--dry-run"])
+
+    assert result.exit_code == 1
+    assert "the ledger would reject this" in result.stdout
