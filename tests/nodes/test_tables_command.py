@@ -116,19 +116,20 @@ def test_the_audits_page_is_translated_and_links_to_the_tables(archives, tmp_pat
 def test_every_text_of_the_page_is_in_the_catalogue():
     folder = ROOT / "nodes/cli/archives"
     source = "".join(path.read_text() for path in (folder / "audit_html.py", *folder.glob("report/*.py")))
-    names = {*re.findall(r"""(?:say|self)\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
+    names = {*re.findall(r"""(?:texts|self)\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
     names |= {f"interval.{name}" for name in INTERVALS} | {f"check.{check.name.lower()}" for check in AuditCheck}
     words = (ROOT / "nodes/cli/archives/attention.py").read_text()
-    names |= {f"attention.{name}" for name in re.findall(r"""_say\(\S+ ["'](\w+)["']""", words)}
+    names |= {f"attention.{name}" for name in re.findall(r"""_text\(\S+ ["'](\w+)["']""", words)}
     words = (ROOT / "nodes/cli/archives/periods.py").read_text()
-    names |= {f"period.{name}" for name in re.findall(r'say\("(\w+)"', words)}
+    names |= {f"period.{name}" for name in re.findall(r'text_of\("(\w+)"', words)}
     words = (ROOT / "nodes/cli/archives/coverage.py").read_text()
-    names |= {f"coverage.{name}" for name in re.findall(r"""say\(["'](\w+)""", words)}
+    names |= {f"coverage.{name}" for name in re.findall(r"""text_of\(["'](\w+)""", words)}
     names |= {f"attention.count.{category}" for category in Category}
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}
     others = ("misread", "weather", "second_answer", "appointed", "key_added", "equipment.attest", "equipment.adopt")
     others += ("note_retracted", "alarm_dismissed", "alarm_confirmed", "hold_lifted", "refusal_lifted")
     others += ("recall_opened", "recall_closed", "yard_note", "yard_settlement", "yard_control", "yard_incident")
+    others += ("findings_cleared", "trucks_freed", "return_undone", "objections_closed")
     others += ("crossing_recalled", "crossing_adverse", "crossing_cleared", "crossing_settled")
     names |= {f"attention.what.{name}" for name in others}
     names |= {f"verdict.{name}" for name in ("yes", "not_yet", "no", "not_shown")}

@@ -449,7 +449,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         crossing, event = self._crossing, kind.partition(".")[2]
         reason = {"reason": AT_POST}
         if kind.startswith("declaration."):
-            return {} if event == "clear" else recognition_of(self.scenario, 1, reason["reason"])
+            return {} if event in ("clear", "free_trucks") else recognition_of(self.scenario, 1, reason["reason"])
         if kind.startswith(("phytosanitary.", "document.")):
             return reason if event in ("refuse", "suspend", "withdraw") else {}
         weighed = {} if "not_weighed" in given or not crossing.declarations else {"mass_g": self._mass_g}

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from comity._contracts.catalogue import read_record
+from comity._contracts.declaration.procedure_marks import procedure_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import load_movement
 from comity._contracts.kernel.outcome import Outcome
@@ -76,12 +77,15 @@ class Difference(NamedTuple):
 
 
 def _objection_is_stored(found):
-    """A truck is handed over after a trip of its export was given up, or while a document is not plainly in force."""
+    """A truck is handed over after a given-up trip or a refusal, or while a document is not plainly in force."""
     if not found.kind.startswith("escort.") or found.old.outcomes != found.new.outcomes:
         return False
     has_return = any(key.startswith("given_up_trips/") for key in found.state | found.new.records)
     documents = (read_record("document", raw)[1] for key, raw in found.state.items() if key.startswith("document/"))
-    has_cause = has_return or any(each.notes or each.standing() != "in_force" for each in documents)
+    exports = (read_record("declaration", raw)[1] for key, raw in found.state.items() if key.startswith("declaration/"))
+    imports = (declared for each in exports for declared in each.all_imports)
+    has_refusal = any(each.state == "cancelled" or procedure_of(each) != "release" for each in imports)
+    has_cause = has_return or has_refusal or any(each.notes or each.standing() != "in_force" for each in documents)
     trucks = (read_record("escort", raw)[1] for key, raw in found.new.records.items() if key.startswith("escort/"))
     return has_cause and any(each.custody.authority == each.plan.destination for each in trucks)
 

@@ -127,7 +127,7 @@ def test_a_decision_is_never_about_a_version_that_the_officer_has_not_named(gate
 def test_every_event_has_a_command_whose_options_differ(group, name):
     schemas = CONTRACTS[name, default_versions()[name]].schemas
     events = {each.replace("_", "-") for each, schema in schemas.items() if not schema.superseded_by}
-    elsewhere = {"lodge", "request-amendment", "correct", "attach", "position"}
+    elsewhere = {"lodge", "request-amendment", "correct", "attach", "position", "free-trucks"}
     assert {each for each in events - group.commands.keys() if not each.endswith("-import")} <= elsewhere
     for command in group.commands.values():
         flags = [flag for each in command.params for flag in (*each.opts, *each.secondary_opts)]

@@ -38,6 +38,7 @@ def apply_on_a_ledger(versions):
     registrar.client.governance.return_value = {"contracts": contracts}
     ledger = LedgerView(registrar)
     ledger.record = {}.get
+    ledger.corridor = plan.corridor_of(plan._read_genesis(load_installation(FILE)).parameters)
     changes = plan.Planner(load_installation(FILE), ledger).plan()
     for step in changes.steps:
         step.run()
