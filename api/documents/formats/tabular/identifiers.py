@@ -31,6 +31,7 @@ _PADDED = re.compile(rf"[1-9]\d{{{EXCEL_DIGITS - 1}}}0{{3,}}", re.ASCII)
 # A spreadsheet writes one digit or a fraction before its exponent, so `2026E-15` is somebody's own number.
 _WRITTEN_AS_NUMBER = re.compile(r"[1-9](\d{0,2}[.,]\d+)?E[+-]\d{2,3}|\d{5,}[.,]0+", re.ASCII | re.IGNORECASE)
 _SERIAL_FORMAT = re.compile(r'(?:"([^"]*)")?(0+)(?:"([^"]*)")?')  # `"FV/"0000` shows 77 as FV/0077
+_DECIMALS_FORMAT = re.compile(r"0\.(0+)")  # `0.00` shows 2026.1 as 2026.10
 _SCIENTIFIC_FORMAT = re.compile(r"[#0.]+E\+0+")  # which Excel chooses when `12E3` is typed
 
 
@@ -38,6 +39,9 @@ def shown_text(cell: Cell) -> str:
     """Return a cell's text, with the zeros and letters that its number format adds."""
     if cell.text.isdigit() and (shown := _SERIAL_FORMAT.fullmatch(cell.number_format)):
         return f"{shown[1] or ''}{cell.text.zfill(len(shown[2]))}{shown[3] or ''}"
+    whole, _, fraction = cell.text.partition(".")
+    if cell.kind is Kind.NUMBER and fraction.isdigit() and (shown := _DECIMALS_FORMAT.fullmatch(cell.number_format)):
+        return f"{whole}.{fraction.ljust(len(shown[1]), '0')}"
     return cell.text
 
 

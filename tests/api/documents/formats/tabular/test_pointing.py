@@ -4,7 +4,7 @@ import random
 from io import BytesIO
 
 import pytest
-from openpyxl import Workbook
+from openpyxl import Workbook, load_workbook
 from openpyxl.styles import Font
 
 from comity._api.documents.formats.interface import InputFile
@@ -261,6 +261,14 @@ def test_an_invoice_number_is_read_whole(number, date):
 def test_an_invoice_number_is_read_as_its_format_shows_it():
     data = workbook(f"Invoice No:;77\n{LAMPS}", B1='"FV/"0000')
     assert declared(imported(data, UNITS | CONFIRM))[0] == "FV/0077"
+
+
+def test_an_invoice_number_keeps_the_last_zero_that_its_format_shows():
+    book, data = load_workbook(BytesIO(workbook(f"Invoice No:;1\n{LAMPS}", B1="0.00"))), BytesIO()
+    book.active["B1"] = 2026.1
+    book.save(data)
+
+    assert declared(imported(data.getvalue(), UNITS | CONFIRM))[0] == "2026.10"
 
 
 @pytest.mark.parametrize("cell", ["B5", "C5", "D5"])
