@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from comity._contracts.declaration import objections
 from comity._contracts.declaration.export_trucks import listed_trucks
-from comity._contracts.declaration.given_up_trips import given_up_trips
+from comity._contracts.declaration.given_up_trips import given_up_trips_key
 from comity._contracts.declaration.objections import Objection
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement, load_movement
@@ -63,7 +63,9 @@ def review_objections(export: Declaration, working: WorkingSet) -> ObjectionRevi
 
 def freeing_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
     # Most exports end here, so that their listing does not depend on every truck.
-    has_record = working.has(objections.objections_key(export.ucr)) or given_up_trips(working, export.ucr)
+    # Only a truck under way can add these rows unnoticed, so an export without one need not watch them for ever.
+    has = working.has if export.consignment and export.consignment.under_way else working.has_untracked
+    has_record = has(objections.objections_key(export.ucr)) or has(given_up_trips_key(export.ucr))
     if not (has_record or objections.refused_trucks(export)):
         return
     review = review_objections(export, working)

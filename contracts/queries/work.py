@@ -81,3 +81,6 @@ class TrackedState:
     def get(self, key: str) -> bytes | None:
         self.read.add(key)
         return self._get(key)
+
+    def peek(self, key: str) -> bytes | None:
+        return self._get(key)

@@ -87,7 +87,7 @@ def lot_with_open_questions():
     return lot.post.certificate(lot.trucks[0])
 
 
-@shows("unassigned_import", "lifted_refusal")
+@shows("objection", "lifted_refusal")
 def truck_that_followed_a_refused_one():
     lot = Lot(0, 60, post=NamedPost())
     refused = lot.post.trip(lot.ucr, "started")
@@ -100,6 +100,16 @@ def truck_that_followed_a_refused_one():
     lot.declare(3, "release", tonnes=30, mark="RFSL")
     lot.post.do("declaration.correct_number", CN, lot.ucr, {"wrong": number(3), "number": number(4), **REASON})
     lot.do("cancel", 4, refused=False)
+    return lot.post.certificate(mrn)
+
+
+@shows("unassigned_import", "set_aside")
+def truck_whose_return_was_undone():
+    lot = Lot(0, 60, post=NamedPost())
+    mrn = lot.post.trip(lot.ucr, "handed_over")
+    lot.post.do("send_back", CN, mrn, REASON)
+    lot.post.do("undo", CN, mrn, {"statement": lot.post.last_statement.id, **REASON})
+    lot.declare(1, "cancel")
     return lot.post.certificate(mrn)
 
 
