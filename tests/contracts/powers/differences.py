@@ -85,9 +85,17 @@ def _objection_is_stored(found):
     exports = (read_record("declaration", raw)[1] for key, raw in found.state.items() if key.startswith("declaration/"))
     imports = (declared for each in exports for declared in each.all_imports)
     has_refusal = any(each.state == "cancelled" or procedure_of(each) != "release" for each in imports)
+    has_return |= found.kind == "escort.rule" and b"returned" in found.statement.payload
     has_cause = has_return or has_refusal or any(each.notes or each.standing() != "in_force" for each in documents)
     trucks = (read_record("escort", raw)[1] for key, raw in found.new.records.items() if key.startswith("escort/"))
     return has_cause and any(each.custody.authority == each.plan.destination for each in trucks)
+
+
+def _cancelled_plan_is_listed(found):
+    """Later handovers look for objections to a cancelled truck's own documents."""
+    has_documents = found.movement and f"documents/for/movement/{found.statement.sub}" in found.state
+    others = {key: raw for key, raw in found.new.records.items() if not key.startswith("given_up_trips/")}
+    return bool(has_documents) and found.old == found.new._replace(records=others)
 
 
 def _china_is_asked(found):
@@ -130,6 +138,7 @@ class Change(NamedTuple):
 
 CHANGES = (
     Change("After an objection to an export's goods", _objection_is_stored),
+    Change("After an objection to an export's goods", _cancelled_plan_is_listed),
     Change("until the importing side frees them", _china_is_asked),
     Change("a lane settles only its own notes", _lane_settles_own_note),
     Change("needs an officer to outvote over a tonne", _outvote_needs_officer),
