@@ -9,6 +9,7 @@ from __future__ import annotations
 import inspect
 import re
 import tomllib
+from fnmatch import fnmatchcase
 from pathlib import Path
 from pkgutil import resolve_name
 
@@ -135,7 +136,9 @@ async def test_only_the_intended_breaks_change_what_the_last_release_accepted():
         *lost_members(lines("protocol.txt"), {name: members for name, *members in surface.protocol()}),
     ]
 
-    assert sorted(found) == sorted(each for removed in BREAKS.values() for each in removed)
+    patterns = [each for removed in BREAKS.values() for each in removed]
+    assert [each for each in found if not any(fnmatchcase(each, pattern) for pattern in patterns)] == []
+    assert [pattern for pattern in patterns if not any(fnmatchcase(each, pattern) for each in found)] == []
 
 
 def test_the_changelog_has_a_row_for_each_intended_break_and_no_other():

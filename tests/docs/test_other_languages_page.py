@@ -1,12 +1,14 @@
 """The test vectors of docs/guides/other-languages.md are true, and its programs reproduce them."""
 
 import hashlib
+import os
 import re
 import shutil
 
 import jwt
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.algorithms.es256 import normalise_signature
@@ -14,7 +16,9 @@ from comity._ledger.binding import is_bound, is_bound_elsewhere
 from comity._ledger.cbor import encode
 from comity._ledger.statement import parse_statement, verify_statement
 from comity.verify import Context, verify_file
+from tests.support.manual.go_client import build_go_client
 from tests.support.manual.tutorial import DOCS
+from tests.support.paths import ROOT
 from tests.support.releases.installed_typescript import run
 
 PAGE = (DOCS / "guides/other-languages.md").read_text()
@@ -56,7 +60,6 @@ def test_the_certificate_verifies():
 @pytest.mark.parametrize(
     ("program", "tool"),
     [
-        ("sign.go", "go"),
         ("sign.c", "cc"),
         ("Sign.java", "mvn"),
     ],
@@ -70,3 +73,15 @@ def test_each_program_signs_the_vector_and_reads_the_certificate(tmp_path, progr
         (tmp_path / "pom.xml").write_text(POM)
         run(tmp_path, "mvn", "--quiet", "dependency:copy-dependencies", "-DoutputDirectory=lib")
     assert run(tmp_path, "sh", "-ec", COMMANDS[program]).split() == [VECTORS["statement"], *CROSSING]
+
+
+def test_the_go_client_signs_the_vector(tmp_path):
+    build_go_client(tmp_path)
+    shutil.copy(ROOT / "tests/interop/go/client_test.go", tmp_path)
+    key = Ed25519PrivateKey.from_private_bytes(vector("seed"))
+    (tmp_path / "key").write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+    settings = {"KEY": "key", "PARTICIPANT": "kz/bakhty/gate-1", "GENESIS_SHA256": VECTORS["genesis_sha256"]}
+
+    printed = run(tmp_path, "go", "test", env=os.environ | settings | {"EXPECTED": VECTORS["statement"]})
+
+    assert "PASS" in printed

@@ -1,16 +1,19 @@
 """The guides for programmers, followed on a practice network with the installed packages and generated clients."""
 
+import json
 import os
 import re
 import shlex
 import shutil
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import cddl_verifier
 import pytest
 
+from tests.support.manual.go_client import build_go_client
 from tests.support.manual.tutorial import DOCS, is_shown, practice_network, steps
 from tests.support.paths import ROOT
 from tests.support.releases import installed, installed_typescript
@@ -129,22 +132,114 @@ def test_the_typescript_page_runs_and_passes_the_type_checker(reader):
     assert all(f"'{word}'" in errors for word in ("tara_g", "open"))
 
 
-@pytest.mark.processes
-def test_generated_clients_compile_and_read_a_real_movement(reader):
-    if not (shutil.which("go") and shutil.which("java")):
-        pytest.skip("the generator needs Java, and its client needs Go")
+# Optimising the large generated package costs more than it saves in so short a run.
+GO_BUILD = "GOGC=400 go build -gcflags='./...=-N -l -dwarf=false' -ldflags=-w"
+
+
+@pytest.fixture(scope="module")
+def generated(reader):
+    if not all(map(shutil.which, ("go", "java", "mvn"))):
+        pytest.skip("the generated clients need Go, Java and Maven")
     shutil.copytree(ROOT / "tests/interop/openapi/readers", reader.folder, dirs_exist_ok=True)
     (commands,) = (text for _, text, _ in blocks("other-languages.md") if "openapi-generator-cli" in text)
-    # In so short a run, Java's optimising compiler costs more than it saves.
-    reader.run(f"export JAVA_TOOL_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'\n{commands}")
-    # So does Go's, on the large generated package.
-    reader.run(f"{TSC} read.mts && GOGC=400 go build -gcflags='./...=-N -l -dwarf=false' -ldflags=-w -o read-go ./read")
+    reader.environment["JAVA_TOOL_OPTIONS"] = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+    reader.run(commands)
+    return reader
+
+
+@pytest.mark.processes
+def test_generated_clients_compile_and_read_a_real_movement(generated):
+    generated.run(f"{TSC} read.mts && {GO_BUILD} -o read-go ./read")
     token = "TOKEN=$(comity token --gateway $GATEWAY --as kz-kgd/officer --key kz-officer.key)"
-    expected = reader.run("python read.py")
+    expected = generated.run("python read.py")
     mrn, planned_ms = expected.split()
     assert int(planned_ms) > 2**32
     for program in ("node read.mjs", "./read-go"):
-        assert reader.run(f"{token} {program} {mrn}") == expected
+        assert generated.run(f"{token} {program} {mrn}") == expected
+
+
+def truck_under_way(reader, serial, algorithm="eddsa"):
+    """Return the MRN of a new truck's trip. Its key and a position are in files named after the serial."""
+    fix = {"at_ms": int(time.time() + 2) * 1000, "latitude_udeg": 46672000, "longitude_udeg": 82735000}
+    (reader.folder / f"{serial}.json").write_text(json.dumps({"fix": fix}))
+    printed = reader.terminals.run(f"""comity keys new {serial}.key --alg {algorithm} >&2
+        comity enrol --participant kz/truck/t-{serial} --public-key {serial}.key.pub --role truck -c kz-registrar >&2
+        MRN=$(comity movement plan --truck kz/truck/t-{serial} --vehicle KZ/{serial}CUR18 --tare 15t --empty \\
+          --carrier kz/zhetysu-trans -c kz-officer --json | jq -r .subject)
+        comity movement start $MRN -c kz-officer >&2
+        echo $MRN
+""")
+    return printed.split()[-1]
+
+
+def has_position(reader, mrn):
+    return "position" in reader.terminals.run(f"comity movement history {mrn} --positions -c kz-officer\n")
+
+
+@pytest.mark.processes
+@pytest.mark.parametrize(
+    ("serial", "build", "program"),
+    [
+        (911, f"{GO_BUILD} -o append-go ./append", "./append-go"),
+        (
+            912,
+            "mvn --quiet -f gateway-java/pom.xml compile dependency:copy-dependencies",
+            "java -cp 'gateway-java/target/classes:gateway-java/target/dependency/*' Append.java",
+        ),
+    ],
+    ids=["go", "java"],
+)
+def test_a_generated_client_appends_an_event_and_fetches_a_certificate(generated, serial, build, program):
+    generated.run(build)
+    mrn = truck_under_way(generated, serial)
+    truck = f"--as kz/truck/t-{serial} --key {serial}.key"
+    generated.run(
+        f"comity sign --kind escort.position --about {mrn} --payload {serial}.json --ledger kz-kgd.trust {truck} "
+        f"--out {serial}.cose"
+    )
+    token = "TOKEN=$(comity token --gateway $GATEWAY --as kz/zhetysu-trans --key carrier.key)"
+
+    printed = generated.run(f"{token} {program} {mrn} {serial}.cose {serial}.crossing")
+
+    assert printed.split() == [mrn]
+    assert has_position(generated, mrn)
+    generated.run(f"comity verify {serial}.crossing --policy kz-kgd.trust --require authentic")
+
+
+@pytest.fixture(scope="module")
+def go_client(reader):
+    """Return the start of a command line, to which the participant's variables and `./client` are added."""
+    (reader.folder / "go-client").mkdir()
+    build_go_client(reader.folder / "go-client")
+    genesis = reader.run("curl -fsS $GATEWAY/v1/status | jq -r .genesis_sha256").strip()
+    return f"cd go-client; GENESIS_SHA256={genesis}"
+
+
+@pytest.mark.processes
+def test_the_go_client_sends_what_it_signed_before_it_was_stopped(reader, go_client):
+    mrn = truck_under_way(reader, 913, "es256")
+    truck = f"{go_client} PARTICIPANT=kz/truck/t-913 KEY=../913.key"
+    reader.run(f"{truck} GATEWAY=unreachable: timeout 2 ./client send escort.position {mrn} ../913.json", status=124)
+    assert not has_position(reader, mrn)
+
+    printed = reader.run(f"{truck} ./client send")
+
+    assert json.loads(printed)["state"] == "final"
+    assert has_position(reader, mrn)
+    assert reader.run(f"{truck} ./client send") == ""
+
+
+@pytest.mark.processes
+def test_the_go_client_collects_each_certificate_once(reader, go_client):
+    def collect():
+        carrier = f"{go_client} PARTICIPANT=kz/zhetysu-trans KEY=../carrier.key"
+        return reader.run(f"{carrier} timeout {scaled(8)} ./client collect", status=124).split()
+
+    first, second = collect(), collect()
+
+    assert first
+    assert not {*first} & {*second}
+    reader.run("comity verify go-client/certificates/*.crossing --policy kz-kgd.trust --require authentic")
 
 
 @pytest.mark.processes

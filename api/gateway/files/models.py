@@ -66,7 +66,7 @@ class DeletedAttachment(Model):
     """Confirmation that an attachment was deleted."""
 
     sha256: Hex32
-    deleted: Literal[True]
+    deleted: bool
 
 
 class DeclarationFile(Model):

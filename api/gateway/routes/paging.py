@@ -20,7 +20,10 @@ from comity._api.protocol.problems import Problem
 
 CURSOR_CHECK_BYTES = 8
 
-Limit = Annotated[int | None, Query(ge=1, description="Maximum number of items; 50 by default.")]
+Limit = Annotated[
+    int | None,
+    Query(ge=1, description="Maximum number of items: 50 by default, and at most 200, unless the gateway sets others."),
+]
 
 
 def page_size(gateway: Gateway, asked: int | None) -> int:

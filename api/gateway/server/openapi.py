@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -10,10 +9,8 @@ from fastapi.routing import APIRoute
 from starlette.routing import BaseRoute
 
 from comity._api.gateway.models.records import RECORD_TYPE, ProblemDocument
-from comity._api.gateway.routes.records import contracts
 from comity._contracts.reference.view_schemas import REFERENCE, view_schemas
 
-_BYTES = "(Hex only in JSON: in the CBOR that you sign, it is a byte string.)"
 # Generators read a bound as a double, which rounds 2^63 - 1 up to a number that does not fit 64 bits.
 _LARGEST_BOUND = 2**53
 # The tags of the operations, in the order in which a viewer shows them. Generators name their classes after them.
@@ -40,7 +37,7 @@ _GROUPS = {
 
 
 def complete(description: dict[str, Any], routes: Iterable[BaseRoute]) -> dict[str, Any]:
-    """Return the description with its security scheme, and with the schemas of problems, records and payloads."""
+    """Return the description with its security scheme, and with the schemas of problems and records."""
     components = description["components"]
     components["securitySchemes"] = {"participant": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT"}}
     description["tags"] = [{"name": name, "description": text} for name, text in _GROUPS.items()]
@@ -62,22 +59,10 @@ def complete(description: dict[str, Any], routes: Iterable[BaseRoute]) -> dict[s
         raise TypeError(f"expected one schema of each name, got a model and a view named {', '.join(taken)}")
     for view in views.values():
         _drop_nested_titles(view)
-    schemas |= views | _payload_schemas()
+    schemas |= views
     for schema in _schemas_in([*description["components"]["schemas"].values(), *_inline_schemas(description)]):
         _prepare_for_generators(schema)
     return description
-
-
-def _payload_schemas() -> dict[str, Any]:
-    # A copy without shared parts, because the contracts have them too.
-    payloads: dict[str, Any] = json.loads(json.dumps(contracts.components()))
-    for name, schema in payloads.items():
-        schema["title"] = name.replace(".", " ")
-        _drop_nested_titles(schema)
-    for schema in _schemas_in(list(payloads.values())):
-        if "contentEncoding" in schema:
-            schema["description"] = f"{schema.get('description', '')} {_BYTES}".lstrip()
-    return payloads
 
 
 def _drop_nested_titles(schema: dict[str, Any]) -> None:

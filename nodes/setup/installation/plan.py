@@ -209,10 +209,12 @@ class Planner:
         if self._ledger is not None:
             departed = [name for name in history.participants if name not in self._enrolments]
             changes.warnings += self._ledger.leftovers(self._site, departed)
+            # This run enrols them, so their conditions are about to end.
+            new = {name for name in self._enrolments if self._ledger.record(name) is None}
             changes.warnings += [
                 f"{condition.subject} cannot sign: {condition.cause}"
                 for condition in self._ledger.conditions
-                if condition.code in ("cannot_sign", "lane_offline")
+                if condition.code in ("cannot_sign", "lane_offline") and condition.subject not in new
             ]
 
     def _plan_machine(self, name: str, bundle_sha256: str) -> bool:

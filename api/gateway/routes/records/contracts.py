@@ -177,11 +177,3 @@ async def get_schema(
     response = json_response(schema)
     response.headers["content-type"] = SCHEMA_CONTENT_TYPE
     return response
-
-
-def components() -> dict[str, Any]:
-    """Return the payload schemas as components of the OpenAPI description."""
-    return {
-        f"payload.{kind}": {name: value for name, value in schema.items() if name not in ("$schema", "$id")}
-        for kind, schema in _SCHEMAS.items()
-    }

@@ -115,14 +115,12 @@ async def test_a_problem_leads_to_the_page_of_its_outcome(running: ServedGateway
     assert page["outcome"] == document["outcome"]
 
 
-async def test_every_kind_has_its_schema_and_the_description_has_them_all(running: ServedGateway) -> None:
-    components = (await running.http.get("/openapi.json")).json()["components"]["schemas"]
+async def test_every_kind_has_its_schema(running: ServedGateway) -> None:
     for (name, _), contract in CONTRACTS.items():
         for event in contract.schemas:
             response = await running.http.get(f"/v1/schemas/{name}.{event}")
             assert response.headers["content-type"] == "application/schema+json"
             jsonschema.Draft202012Validator.check_schema(response.json())
-            assert components[f"payload.{name}.{event}"]["properties"].keys() == response.json()["properties"].keys()
     assert (await running.http.get("/v1/schemas/escort.fly")).status_code == 404
 
 
