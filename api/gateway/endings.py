@@ -9,6 +9,7 @@ from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.upstream.feed import FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.queries.endings import endings_of, has_ended, possibly_ended
 from comity._contracts.verdict.movement import summarise
@@ -37,6 +38,7 @@ def _ending(record: Movement, entry: FeedEntry) -> EndingView | None:
         "block_time_ms": entry.block_time_ms,
         "mrn": record.plan.mrn,
         "vehicle": record.vehicle,
+        "request": timeline_of(record).supplement.request or None,
         "state": endings[entry.statement.id],
         "superseded": not has_ended(record.state) or entry.statement.id != list(endings)[-1],
         "masses_g": dict(summary.masses_g or {}),

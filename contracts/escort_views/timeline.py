@@ -45,6 +45,7 @@ def timeline_view(timeline: Timeline, mrn: str = "") -> TimelineView:
         "flags": list(timeline.flags),
         "reason_code": timeline.reason_code or None,
         "trailer": timeline.trailer or None,
+        "request": timeline.supplement.request or None,
         "manifest": None
         if manifest is None
         else {"sha256": manifest[0].hex(), "lines": manifest[1], "mass_g": manifest[2]},

@@ -77,6 +77,7 @@ class EndingView(TypedDict):
 
     Attributes:
         id: Where to resume: the entry that ended it, and the MRN. One joint ruling can end several trips.
+        request: The reference under which the carrier asked for the trip.
         state: `discharged`, or `refused` if it was cancelled before its start.
         superseded: Whether this ending has been undone or replaced since.
         masses_g: How much of the load is where now, such as `crossed`, `returned` or `lost`.
@@ -88,6 +89,7 @@ class EndingView(TypedDict):
     block_time_ms: int
     mrn: str
     vehicle: str
+    request: str | None
     state: str
     superseded: bool
     masses_g: dict[str, int]

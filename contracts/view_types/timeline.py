@@ -219,6 +219,7 @@ class TimelineView(TypedDict):
     flags: list[str]
     reason_code: str | None
     trailer: str | None
+    request: str | None
     manifest: ManifestView | None
     load_number: int
     removals: int

@@ -562,6 +562,7 @@ class Movement(Record):
     flags: list[str]
     reason_code: str | None
     trailer: str | None
+    request: str | None
     manifest: Manifest | None
     load_number: int
     removals: int
@@ -1656,10 +1657,10 @@ class Instruction(Record):
 class Ending(Record):
     """The end of a trip: customs have closed its movement. Only its certificate says whether it is in order.
     Attributes: id: Where to resume: the entry that ended it, and the MRN. One joint ruling can end several
-    trips. state: `discharged`, or `refused` if it was cancelled before its start. superseded: Whether this
-    ending has been undone or replaced since. masses_g: How much of the load is where now, such as
-    `crossed`, `returned` or `lost`. adverse: The topics of what stands against the movement now, worst
-    first.
+    trips. request: The reference under which the carrier asked for the trip. state: `discharged`, or
+    `refused` if it was cancelled before its start. superseded: Whether this ending has been undone or
+    replaced since. masses_g: How much of the load is where now, such as `crossed`, `returned` or `lost`.
+    adverse: The topics of what stands against the movement now, worst first.
     """
 
     id: str
@@ -1667,6 +1668,7 @@ class Ending(Record):
     block_time_ms: int
     mrn: str
     vehicle: str
+    request: str | None
     state: str
     superseded: bool
     masses_g: dict[str, int]
@@ -1719,6 +1721,7 @@ class Trip(Record):
     its declarations, imports and documents. Only `GET /v1/trips` gives it.
 
     - `plates`: Its tractors and trailers, including those that were exchanged.
+    - `request`: The reference under which the carrier asked for it.
     """
 
     mrn: str
@@ -1735,6 +1738,7 @@ class Trip(Record):
     plates: list[str] | None
     truck: str
     carrier: str
+    request: str | None
     departure: str
     destination: str
     exit_post: str

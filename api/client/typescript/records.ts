@@ -496,6 +496,7 @@ export interface Movement {
   flags: Array<string>;
   reason_code: string | null;
   trailer: string | null;
+  request: string | null;
   manifest: Manifest | null;
   load_number: number;
   removals: number;
@@ -1449,13 +1450,14 @@ export interface Instruction {
   age_ms: number;
 }
 
-/** The end of a trip: customs have closed its movement. Only its certificate says whether it is in order. Attributes: id: Where to resume: the entry that ended it, and the MRN. One joint ruling can end several trips. state: `discharged`, or `refused` if it was cancelled before its start. superseded: Whether this ending has been undone or replaced since. masses_g: How much of the load is where now, such as `crossed`, `returned` or `lost`. adverse: The topics of what stands against the movement now, worst first. */
+/** The end of a trip: customs have closed its movement. Only its certificate says whether it is in order. Attributes: id: Where to resume: the entry that ended it, and the MRN. One joint ruling can end several trips. request: The reference under which the carrier asked for the trip. state: `discharged`, or `refused` if it was cancelled before its start. superseded: Whether this ending has been undone or replaced since. masses_g: How much of the load is where now, such as `crossed`, `returned` or `lost`. adverse: The topics of what stands against the movement now, worst first. */
 export interface Ending {
   id: string;
   index: number;
   block_time_ms: number;
   mrn: string;
   vehicle: string;
+  request: string | null;
   state: string;
   superseded: boolean;
   masses_g: Record<string, number>;
@@ -1511,6 +1513,8 @@ export interface Trip {
   plates?: Array<string>;
   truck: string;
   carrier: string;
+  /** The reference under which the carrier asked for it. */
+  request?: string | null;
   departure: string;
   destination: string;
   exit_post: string;

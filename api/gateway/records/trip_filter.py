@@ -13,14 +13,23 @@ from fastapi import Depends, Query
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
-from comity._api.gateway.records.periods import Period, PeriodOrDaysDep, PeriodSource
-from comity._api.gateway.records.trips import planned_within, vehicles_of, visible_movements
+from comity._api.gateway.records.periods import (
+    END_OF_TIME_MS,
+    DayBound,
+    Period,
+    PeriodOrDaysDep,
+    PeriodSource,
+    UtcOffsetMin,
+    requested_days,
+)
+from comity._api.gateway.records.trips import board_row, planned_within, vehicles_of, visible_movements
 from comity._api.gateway.upstream.plates import plates_meant
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import Movement, movement_key
 from comity._contracts.kernel.identify import MAX_TEXT_CHARS
 from comity._contracts.queries import search
+from comity._contracts.queries.endings import has_ended
 
 _VEHICLE = "vehicle"
 # One more than the default page, whose reader looks ahead to see whether another page follows.
@@ -28,11 +37,19 @@ _BATCH_RECORDS = 51
 
 
 class TripFilter(NamedTuple):
-    """A plate as it was typed, the period of planning, and a declaration."""
+    """A plate as it was typed, the period of planning, a declaration, a carrier and the period of the ending."""
 
     vehicle: str = ""
     period: Period = Period()
     ucr: str = ""
+    carrier: str = ""
+    ended: Period | None = None
+
+    def admits(self, listed: wire.ListedRecord) -> bool:
+        """Check what no index selects by."""
+        trip = board_row(listed).trip
+        has_ended_then = self.ended is None or (has_ended(trip["state"]) and self.ended.includes(trip["since_ms"]))
+        return has_ended_then and self.carrier in ("", trip["carrier"])
 
 
 ALL_TRIPS = TripFilter()
@@ -55,6 +72,24 @@ async def _trip_filter(
 
 
 TripFilterDep = Annotated[TripFilter, Depends(_trip_filter)]
+
+
+async def _billing_filter(
+    wanted: TripFilterDep,
+    carrier: Annotated[str, Query(max_length=64, description="Only of this carrier.")] = "",
+    ended_from: Annotated[DayBound | None, Query(description="Only trips that ended on this day, or later.")] = None,
+    ended_to: Annotated[DayBound | None, Query(description="Only trips that ended on this day, or earlier.")] = None,
+    utc_offset_min: UtcOffsetMin = None,
+) -> TripFilter:
+    if ended_from is None and ended_to is None:
+        return wanted._replace(carrier=carrier)
+    days = requested_days(ended_from, ended_to, utc_offset_min)
+    ended = Period(days.from_ms or 0, END_OF_TIME_MS if days.until_ms is None else max(0, days.until_ms))
+    planned = wanted.period._replace(until_ms=min(wanted.period.until_ms, ended.until_ms))
+    return wanted._replace(carrier=carrier, ended=ended, period=planned)
+
+
+BillingFilterDep = Annotated[TripFilter, Depends(_billing_filter)]
 # A position that was scanned, with its record if that is selected.
 Scanned = tuple[bytes, wire.ListedRecord | None]
 

@@ -15,7 +15,7 @@ _FILTERS = frozenset(
     (
         *("from", "to", "from_ms", "until_ms", "due_within_s", "post", "home", "partner"),
         *("vehicle", "truck", "container", "seal", "mrn", "ucr", "number", "kz_number", "cn_number", "subject", "q"),
-        *("carrier", "declarant", "participant", "role", "flagged_min"),
+        *("carrier", "declarant", "participant", "role", "flagged_min", "ended_from", "ended_to"),
         *("state", "status", "recognition", "under_way", "contract", "category", "kind"),
     )
 )

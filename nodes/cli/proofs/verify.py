@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from datetime import timedelta
@@ -109,8 +109,9 @@ def verify(
 ) -> None:
     """Say whether files are authentic, in order and current.
 
-    A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence. The command prints the
-    three answers with their remarks, what the file is about, and each check that fails. Only --against uses a network.
+    A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence, or a gateway's ZIP file
+    of certificates. The command prints the three answers with their remarks, what the file is about, and each check
+    that fails. Only --against uses a network.
 
     Of a PDF, only the attached proof is verified. Compare its page with the proven boxes that are printed here.
 
@@ -139,13 +140,21 @@ def verify(
             context = Context(
                 policy, at_s, other_policies=tuple(others), sources=_open_sources(locations, stack), max_age_s=max_age_s
             )
-            found = [(file, _verify_one(file, statement_path, context)) for file in files]
+            found = [each for file in files for each in _verify_all(file, statement_path, context)]
     except SourceUnavailable as error:
         stop(escape_controls(str(error)), EXIT_UNAVAILABLE)
     if max_age_s is not None:
         for _, each in found:
             _refuse_old_answers(each, at_s - max_age_s)
     report(found, as_json, required, verbose=bool(verbose), language=language)
+
+
+def _verify_all(file: Path, statement_path: Path | None, context: Context) -> Iterable[tuple[Path, Verification]]:
+    from comity._nodes.cli.proofs.certificate_bundle import is_bundle, verify_bundle
+
+    if statement_path is None and is_bundle(file):
+        return verify_bundle(file, context)
+    return [(file, _verify_one(file, statement_path, context))]
 
 
 def _verify_one(file: Path, statement_path: Path | None, context: Context) -> Verification:

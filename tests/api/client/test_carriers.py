@@ -6,7 +6,7 @@ import os
 import re
 import shutil
 import zipfile
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta, timezone
 from pathlib import Path
 from urllib.parse import quote
 
@@ -135,6 +135,26 @@ def test_days_select_trips_and_a_gateway_that_ignores_them_is_refused(world, pla
     unfiltered = AlteringTransport("/movements", lambda body: body.replace(b'"selection"', b'"other"'))
     with pytest.raises(UnexpectedAnswer, match="selection"):
         next(connected(world, CARRIER, transport=unfiltered).movements(vehicle=plate))
+
+
+def test_trips_and_certificates_are_chosen_by_carrier_and_by_the_day_of_their_ending(world, planned):
+    mrn, silk = c.make_mrn(130), "cn/carrier/silk"
+    world.say(
+        "trip.request", silk, "ORDER-4710", {"departure": KZ, "vehicle": "KZ/130END16", "manned": True, "empty": True}
+    )
+    world.say("escort.plan", OFFICER, mrn, empty_plan("KZ/130END16", carrier=silk, request="ORDER-4710"))
+    ended = world.say("escort.end", OFFICER, mrn, {"result": "cancelled", "reason_code": "data_error"})
+    day = datetime.fromtimestamp(ended.block_time_ms // 1000, UTC).date()
+    wanted = {"carrier": silk, "ended_from": day, "ended_to": day}
+
+    trips = get(world, "/v1/trips", OFFICER, **wanted).json()["trips"]
+    bundle = zipfile.ZipFile(io.BytesIO(get(world, "/v1/certificates", OFFICER, index=True, **wanted).content))
+
+    assert [(each["mrn"], each["request"]) for each in trips] == [(mrn, "ORDER-4710")]
+    assert bundle.namelist() == [f"{mrn}.crossing", "index.csv"]
+    assert b"ORDER-4710" in bundle.read("index.csv")
+    for other in ({"carrier": CARRIER, "ended_from": day}, {"ended_from": day + timedelta(1)}):
+        assert mrn not in get(world, "/v1/trips", OFFICER, **other).text
 
 
 def test_a_filter_that_is_not_applied_is_named(world):

@@ -28,8 +28,19 @@ _HEADINGS = (
     "trips.whereabouts",
     "answer.in_order",
     "box.adverse",
+    "field.request",
 )
-_OF_THE_RECORD = ("vehicle", "planned_ms", "exit_post", "entry_post", "state", "declarations", "loaded_g", "masses_g")
+_OF_THE_RECORD = (
+    "vehicle",
+    "planned_ms",
+    "exit_post",
+    "entry_post",
+    "state",
+    "declarations",
+    "loaded_g",
+    "masses_g",
+    "request",
+)
 
 
 @dataclass(slots=True)
@@ -75,6 +86,7 @@ def index_csv(trips: Sequence[BundledTrip], corridor: Corridor, language: str) -
             whereabouts(row["masses_g"], language),
             in_order.text,
             "; ".join(remark_text(each, language) for each in trip.assessment.remarks if each.stands),
+            row["request"] or "",
         )
         writer.writerow(FORMULA_START.sub("'", cell) for cell in cells)
     # Without the byte order mark, Excel misreads Cyrillic and Chinese.

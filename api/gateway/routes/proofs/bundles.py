@@ -17,7 +17,7 @@ from fastapi.responses import Response
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.queries import fetch_corridor
-from comity._api.gateway.records.trip_filter import TripFilterDep, scan_trips
+from comity._api.gateway.records.trip_filter import BillingFilterDep, scan_trips
 from comity._api.gateway.records.trips import board_row, view_of
 from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
 from comity._api.gateway.routes.common import AUTHENTICATION, GatewayDep, problems
@@ -44,6 +44,8 @@ from comity._ledger.tlog.note import parse_note
 from comity._ledger.tlog.policy import parse_policy
 
 MAX_BUNDLED_CERTIFICATES = 1_000
+# Trips are listed by the time of their planning, so the other filters must read them all.
+MAX_SCANNED_TRIPS = 100_000
 # Each takes about a second to print.
 MAX_BUNDLED_PDFS = 200
 # A browser holds a download in memory until it is complete.
@@ -113,7 +115,7 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
 async def get_certificates(
     gateway: GatewayDep,
     caller: AnyParticipant,
-    wanted: TripFilterDep,
+    wanted: BillingFilterDep,
     post: PostDep,
     index: Annotated[bool, Query(description="Whether to add `index.csv`, with each trip and its verdict.")] = False,
     pdf: Annotated[
@@ -130,9 +132,14 @@ async def get_certificates(
     unreadable: list[str] = []
 
     def selected(listed: wire.ListedRecord) -> list[BundledTrip]:
-        return [BundledTrip.of(view_of(listed.value))] if not post or board_row(listed).passes(post) else []
+        is_wanted = board_row(listed).passes(post) and wanted.admits(listed)
+        return [BundledTrip.of(view_of(listed.value))] if is_wanted else []
 
+    scanned = 0
     async for _, listed in scan_trips(gateway, caller, wanted):
+        scanned += 1
+        if scanned > MAX_SCANNED_TRIPS and (wanted.carrier or wanted.ended):
+            raise Problem("too_many", f"expected at most {MAX_SCANNED_TRIPS} planned trips to choose from: add `from`")
         if listed is None:
             continue
         if read := gateway.unreadable.map({listed.key: listed}, selected):

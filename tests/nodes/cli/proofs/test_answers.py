@@ -94,6 +94,26 @@ def test_an_archive_is_referred_to_the_audit(verify, tmp_path):
     assert (zipped.exit_code, "comity audit" in zipped.stderr) == (1, True)
 
 
+@pytest.mark.parametrize(
+    ("members", "status", "printed"),
+    [
+        ({"b.crossing": "yes", "index.csv": b"MRN"}, 0, "b.crossing: crossing"),
+        ({"b.crossing": "no"}, 1, "b.crossing: is not shown to be in order"),
+        ({"missing.txt": b"26KZ1: no validator answers"}, 1, "26KZ1: no validator answers"),
+        ({"invoice.txt": b"1"}, 1, "invoice.txt: unknown"),
+    ],
+)
+def test_a_zip_file_is_as_good_as_its_worst_file(verify, tmp_path, members, status, printed):
+    with zipfile.ZipFile(tmp_path / "month.zip", "w") as packed:
+        for name, content in ({"a.crossing": "yes"} | members).items():
+            packed.writestr(name, (tmp_path / content).read_bytes() if isinstance(content, str) else content)
+
+    result = verify("month.zip")
+
+    assert result.exit_code == status
+    assert printed in result.stdout + result.stderr
+
+
 def test_current_cannot_be_required_without_a_source(verify):
     result = verify("yes", "--require", "current")
     assert (result.exit_code, "needs --against" in result.stderr) == (2, True)

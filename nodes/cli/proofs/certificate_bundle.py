@@ -1,0 +1,50 @@
+"""Verifies each file in a gateway's ZIP file of crossing certificates, without unpacking it."""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Iterator
+from pathlib import Path
+from zipfile import BadZipFile, ZipFile
+
+from comity._contracts.proofs.file_verifier import KINDS, verify_file
+from comity._contracts.proofs.verifier_types import CheckList, Context, Verification
+from comity._nodes.cli.offline import stop
+from comity._nodes.exit_status import EXIT_UNAVAILABLE
+
+_INDEX, _MISSING = "index.csv", "missing.txt"
+# One more than any verifiable file may have, so that a larger one is refused for its size.
+_READ_BYTES = max(kind.max_bytes for kind in KINDS) + 1
+_SHOWN_CHARS = 2000
+
+
+def is_bundle(file: Path) -> bool:
+    if not file.is_file():  # a pipe can be read only once
+        return False
+    try:
+        with file.open("rb") as opened:
+            # A ZIP file is recognised by its end, which may also be appended to a PDF.
+            if opened.read(2) != b"PK":
+                return False
+            return any(name.endswith(".crossing") or name == _MISSING for name in ZipFile(opened).namelist())
+    except (OSError, BadZipFile):
+        return False
+
+
+def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verification]]:
+    """The index proves nothing, and is left out. A trip that the gateway calls missing is a failure."""
+    with ZipFile(file) as bundle:
+        for member in (each for each in bundle.infolist() if each.filename != _INDEX and not each.is_dir()):
+            shown = Path(f"{file}/{member.filename}")
+            try:
+                with bundle.open(member) as opened:
+                    data = opened.read(_READ_BYTES)
+            except (BadZipFile, zlib.error, EOFError, RuntimeError) as error:  # the last is for a password or a method
+                stop(f"{str(shown)!r} cannot be read: {error}. Download the file again", EXIT_UNAVAILABLE)
+            yield shown, _missing(data) if member.filename == _MISSING else verify_file(data, member.filename, context)
+
+
+def _missing(reasons: bytes) -> Verification:
+    checks = CheckList()
+    checks.fails("complete", f"certificates are missing: {reasons.decode(errors='replace')[:_SHOWN_CHARS].strip()}")
+    return Verification("unknown", checks.made)
