@@ -268,6 +268,8 @@ def _rows_of_entry(
         return
     if changed.subject == statement.sub and statement.kind.startswith(f"{changed.contract.name}."):
         yield from _rows.of_control(statement, signer.authority, changed.record, source)
+        if isinstance(changed.record, Movement):
+            yield from movement_rows.of_manual_masses(changed.record, statement, signer.roles, source)
         if not _DECIDING_ROLES.isdisjoint(signer.roles):
             version = getattr(changed.record, "version", None)
             yield "decisions", _rows.of_decision(statement, signer.authority, changed.state, version, source)

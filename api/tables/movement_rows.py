@@ -20,17 +20,20 @@
 - In `findings`, `authority` is the side that must answer. `second_source` is `awaited`, or who bore the record out.
 - `movements.in_order` is the certificate's verdict. It and `second_source` may be newer than their row's `entry`.
 - `weighings` has `loss_g` for [trips that can be compared](docs/reference/figures.md#scales-and-carriers).
+- `manual_masses` has [the masses that no scale signed](docs/reference/audit.md#masses-that-no-scale-signed).
 - In `rulings`, `happened_at` and `goods_g` are what the ruling states. `breach_kinds` are the movement's breaches just
   after it.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Any
 
 from comity._api.tables.rows import Rows, Source, joined, time_or_none
 from comity._api.tables.schema import Row, time_text
 from comity._contracts.audit.completed_rulings import completed_ruling, reasons_of, signers_of
+from comity._contracts.audit.manual_masses import manual_masses
 from comity._contracts.escort.account import balance_of, last_handover
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
@@ -134,6 +137,13 @@ def of_change(record: Movement, statement: Statement | None, source: Source) -> 
         is_new = (finding.statement, finding.recorded_ms) == (cause, source.time_ms)
         if is_new or (finding.answer_statement, finding.answered_ms) == (source.statement, source.time_ms):
             yield "findings", {"mrn": mrn, **_finding(finding), **source.columns()}
+
+
+def of_manual_masses(record: Movement, statement: Statement, signer_roles: Collection[str], source: Source) -> Rows:
+    step: Row = {"mrn": record.plan.mrn, "event": statement.kind.removeprefix("escort."), "officer": statement.iss}
+    for item, (what, mass_g, reason) in enumerate(manual_masses(record, statement, signer_roles), 1):
+        row: Row = {"item": item, "what": what, "mass_g": mass_g, "reason": reason or None}
+        yield "manual_masses", {**step, **row, **source.columns()}
 
 
 def _ruling(record: Movement, ruling: Ruling) -> Row:

@@ -16,10 +16,10 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 12
+LAYOUT = 13
 # A file of these layouts lacks at most some columns and `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9, 10, 11)
-ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings", "statements")
+PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9, 10, 11, 12)
+ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings", "statements", "manual_masses")
 # The table that names what the others lack.
 SET_ASIDE = "set_aside"
 # The columns of `loads` that have the account of the goods.
@@ -185,6 +185,13 @@ TABLES = {
             "mrn entry",
             "recorded_at",
             "event signer mass_g tare_g goods_g quantities seals containers vehicle trailer remark happened_at",
+        ),
+        _table(
+            "manual_masses",
+            "a mass that an officer typed, omitted or dismissed",
+            "mrn entry item",
+            "recorded_at",
+            "event officer what mass_g reason",
         ),
         _table(
             "findings",

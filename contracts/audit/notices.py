@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any, cast
 
 from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
+from comity._contracts.audit.manual_masses import manual_masses
 from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
 from comity._contracts.declaration.freed_trucks import ends_unlisted_refusal, freed_trucks
 from comity._contracts.declaration.import_coverage import is_import_statement
@@ -103,6 +104,8 @@ class NoticingWorkingSet(WorkingSet):
         self._closes_open_refusal = False
         if statement is not None and statement.kind in _OF_CUSTOMS:
             notices += _of_yard(self, statement)
+        if statement is not None and statement.kind.startswith("escort."):
+            notices += _of_manual_masses(self, statement)
         if statement is not None and statement.kind in RECALL_KINDS:
             notices += recall_notices(self, statement)
         if statement is not None and statement.kind in NOTICED_KINDS:
@@ -212,6 +215,14 @@ def _of_yard(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
     words = [payload[name] for name in ("kind", "control", "code", "result") if name in payload]
     words += [name for name in ("pending", "not_done") if payload.get(name)]
     yield Notice(Category.YARDS, f"yard_{what}", statement.sub, ", ".join(words), (statement.iss,))
+
+
+def _of_manual_masses(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+    signer, record = load_participant(working, statement.iss), load_movement(working, statement.sub)
+    if signer is not None and record is not None:
+        for what, mass_g, reason in manual_masses(record, statement, signer.roles):
+            step = statement.kind.removeprefix("escort.")
+            yield Notice(Category.MANUAL_MASSES, what, statement.sub, step, (statement.iss,), reason, mass_g)
 
 
 def _of_lift(working: WorkingSet, statement: Statement) -> Iterator[Notice]:

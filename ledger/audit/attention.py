@@ -19,6 +19,7 @@ The report of a valid archive opens with its exceptional events. They do not cha
 | `participant_keys` | participants' keys that a registrar replaced or revoked |
 | `weather` | trucks on which a difference in mass was put down to declared snow or slush |
 | `unwitnessed` | discharged trucks that customs did not weigh, or whose attested equipment customs did not read |
+| `manual_masses` | [masses that an officer typed, omitted or dismissed](#masses-that-no-scale-signed) |
 | `appointments` | new officers, customs systems and terminals that may act as customs lanes, and their further keys |
 | `attestations` | tares that a side attested or adopted |
 
@@ -54,14 +55,15 @@ class Category(StrEnum):
     PARTICIPANT_KEYS = "participant_keys"
     WEATHER = "weather"
     UNWITNESSED = "unwitnessed"
+    MANUAL_MASSES = "manual_masses"
     APPOINTMENTS = "appointments"
     ATTESTATIONS = "attestations"
 
 
-_ROUTINE = (Category.APPOINTMENTS, Category.ATTESTATIONS)
-_LATEST = (Category.RECALLS, Category.YARDS)
+ROUTINE = (Category.MANUAL_MASSES, Category.APPOINTMENTS, Category.ATTESTATIONS)
+_LATEST = (Category.RECALLS, Category.YARDS, Category.MANUAL_MASSES)
 # Release 0.5.0 saved none of these, 0.6.0 one and 0.7.0 two. The corrections of 0.6.0 lack the dismissed findings.
-_ADDED = (Category.CORRECTIONS, Category.WEATHER, Category.UNWITNESSED, *_ROUTINE, *_LATEST)
+_ADDED = (Category.CORRECTIONS, Category.WEATHER, Category.UNWITNESSED, *ROUTINE, *_LATEST)
 _STORED = sorted(Category, key=lambda category: (category in _ADDED, category in _LATEST))
 # The notices of a recall that a later one settles.
 AWAITING_RESULT = ("recall_opened", "crossing_recalled")
@@ -72,7 +74,7 @@ class Notice(NamedTuple):
 
     `what` is the kind of a breach, the result of a ruling, the kind of a statement, or the kind of an authority's key.
     `about` is the declaration, document or other thing that a breach concerns, a legal basis, or a proposal. For a
-    correction, `goods_g` is the mass that was found less that on record.
+    correction, `goods_g` is the mass that was found less that on record. For a manual mass, it is that mass.
     """
 
     category: Category
@@ -111,11 +113,12 @@ class Attention:
     lacks_corrections: bool = False
     lacks_appointments: bool = False  # and the two categories that came with them
     lacks_yards: bool = False
+    lacks_manual_masses: bool = False
 
     @property
     def has_trouble(self) -> bool:
-        """False if there is nothing but appointments and attestations, which every ledger has."""
-        return any(count for category, count in self.counts.items() if category not in _ROUTINE)
+        """False if there is nothing but manual masses, appointments and attestations, which every ledger has."""
+        return any(count for category, count in self.counts.items() if category not in ROUTINE)
 
     def add(self, notice: Notice) -> None:
         self.counts[notice.category] += 1
@@ -126,6 +129,7 @@ class Attention:
         self.lacks_corrections |= later.lacks_corrections
         self.lacks_appointments |= later.lacks_appointments
         self.lacks_yards |= later.lacks_yards
+        self.lacks_manual_masses |= later.lacks_manual_masses
         for category in Category:
             self.counts[category] += later.counts[category]
             self.newest[category] += later.newest[category]
@@ -142,6 +146,7 @@ class Attention:
             attention.lacks_corrections = len(rows) <= _STORED.index(Category.WEATHER)
             attention.lacks_appointments = len(rows) <= _STORED.index(Category.ATTESTATIONS)
             attention.lacks_yards = len(rows) <= _STORED.index(Category.YARDS)
+            attention.lacks_manual_masses = len(rows) <= _STORED.index(Category.MANUAL_MASSES)
             stored = _STORED[: max(len(rows), len(_STORED) - len(_ADDED))]
             for category, (count, notices) in zip(stored, rows, strict=True):
                 attention.counts[category] += count
@@ -194,6 +199,8 @@ def _as_dict(notice: Notice, lifted_by_entry: int | None) -> dict[str, object]:
         shown |= {"goods_g": notice.goods_g, "lifts_breaches": notice.lifts_breaches}
     if notice.category in (Category.CORRECTIONS, Category.WEATHER):
         shown["difference_g"] = notice.goods_g
+    if notice.category is Category.MANUAL_MASSES:
+        shown["mass_g"] = notice.goods_g
     if notice.category is Category.BREACHES:
         shown["lifted_by_entry"] = lifted_by_entry
     if notice.what in AWAITING_RESULT:

@@ -335,6 +335,11 @@ class Audit:
         period: Period | None = None,
     ) -> AuditReport:
         signers, blocks = view.signers, checks.blocks
+        if blocks.attention.lacks_manual_masses:
+            signers.remarks.append(
+                "periods that were saved before release 0.14.0 list no masses that officers typed, omitted or "
+                "dismissed: audit them again to see those"
+            )
         if blocks.attention.lacks_yards:
             signers.remarks.append(
                 "periods that were saved before release 0.13.0 list no statements of yards and no lifted refusals: "

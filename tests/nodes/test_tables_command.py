@@ -131,6 +131,7 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     others += ("recall_opened", "recall_closed", "yard_note", "yard_settlement", "yard_control", "yard_incident")
     others += ("findings_cleared", "trucks_freed", "return_undone", "objections_closed")
     others += ("crossing_recalled", "crossing_adverse", "crossing_cleared", "crossing_settled")
+    others += ("mass_typed", "mass_typed_tare", "mass_omitted", "mass_dismissed")
     names |= {f"attention.what.{name}" for name in others}
     names |= {f"verdict.{name}" for name in ("yes", "not_yet", "no", "not_shown")}
     names |= {f"comparison.{name}" for name in ("usual", "too_few_trips", "too_few_carriers")}

@@ -40,6 +40,8 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
         parts = [render(language, code, {}) if code in catalogue() else notice.what]
     elif notice.category is Category.UNWITNESSED:
         parts = [word(language, "remark", notice.what)]
+    elif notice.category is Category.MANUAL_MASSES:
+        parts = [_text(language, f"what.mass_{notice.what}")]
     else:
         parts = [_text(language, f"what.{notice.what}")]
     if notice.about:
@@ -53,6 +55,8 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
         amount = mass(notice.goods_g, language).replace("\u00a0", " ")
         if notice.category in (Category.CORRECTIONS, Category.WEATHER):
             parts.append(_text(language, "difference", mass=amount if notice.goods_g < 0 else f"+{amount}"))
+        elif notice.category is Category.MANUAL_MASSES:
+            parts.append(amount)
         else:
             parts.append(_text(language, "mass", mass=amount))
     if notice.lifts_breaches:

@@ -301,7 +301,8 @@ def test_somebody_elses_file_is_left_alone(tmp_path):
 
 def test_the_example_queries_agree_with_the_rows(database, tables):
     results = {path.stem: database.sql.execute(path.read_text()).fetchall() for path in QUERIES}
-    assert len(results) == 14
+    assert len(results) == 15
+    assert sum(row[2] for row in results["manual-masses-by-officer"]) == len(tables["manual_masses"]) > 0
     assert len(results["misreadings"]) == sum(row["verdict"] in ("misread", "vehicle") for row in tables["findings"])
     assert len(results["findings"]) == sum(row["verdict"] not in ("misread", "vehicle") for row in tables["findings"])
     lost_t = sum(row["lost_g"] for row in tables["balances"]) / 1e6

@@ -44,7 +44,7 @@ PLACES = {
     "import": ((converters, "of_import"), DECLARATION, "import ", {"imports"}),
     "goods": ((converters, "of_goods"), DECLARATION, "version 1", {"versions", "goods"}),
     "decision": ((converters, "of_decision"), DECLARATION, "entry ", {"decisions"}),
-    "reading": ((movement_rows, "of_change"), MOVEMENT, "entry ", {"readings", "decisions"}),
+    "reading": ((movement_rows, "of_change"), MOVEMENT, "entry ", {"readings", "decisions", "manual_masses"}),
     "verdict": ((verdicts, "summarise_in_state"), MOVEMENT, "verdict", {"movements"}),
 }
 

@@ -11,7 +11,7 @@ from comity._api.messages.formatting import decimal
 from comity._contracts.queries.audit_figures import DurationHistogram
 from comity._contracts.queries.dwell import DAY_MS, MINUTE_MS, day_of
 from comity._contracts.queries.period_figures import PeriodFigures
-from comity._ledger.audit.attention import Category
+from comity._ledger.audit.attention import ROUTINE, Category
 from comity._ledger.audit.report import AuditReport
 from comity._nodes.cli.archives import attention
 from comity._nodes.cli.archives.coverage import Coverage
@@ -22,7 +22,6 @@ PILOT_TARGET_T = 10_000_000
 _PILOT_POST = "CNBKT"
 _DAYS_A_YEAR = 365
 _MAX_NAMED = 2
-_ROUTINE = (Category.APPOINTMENTS, Category.ATTESTATIONS)
 
 
 class Goals(NamedTuple):
@@ -138,5 +137,5 @@ def _attention_items(texts: Texts, report: AuditReport, figures: PeriodFigures) 
     if figures.backdated:
         yield "backdated", texts.counted(texts("backdated"), len(figures.backdated))
     for category in Category:
-        if report.attention and report.attention.counts[category] and category not in _ROUTINE:
+        if report.attention and report.attention.counts[category] and category not in ROUTINE:
             yield category.value, attention.heading(texts.language, report.attention, category)

@@ -267,14 +267,14 @@ def test_a_correction_is_listed_once_although_the_truck_is_in_order(tmp_path, ve
 def test_notices_that_were_saved_without_corrections_keep_their_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 6)]))
     assert (list(attention.counts.values()), attention.lacks_corrections) == (
-        [1, 2, 0, 3, 0, 0, 4, 5, 0, 0, 0, 0],
+        [1, 2, 0, 3, 0, 0, 4, 5, 0, 0, 0, 0, 0],
         True,
     )
 
 
 def test_notices_that_release_0_7_saved_lack_only_the_later_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 8)]))
-    assert list(attention.counts.values()) == [1, 2, 6, 3, 0, 0, 4, 5, 7, 0, 0, 0]
+    assert list(attention.counts.values()) == [1, 2, 6, 3, 0, 0, 4, 5, 7, 0, 0, 0, 0]
     assert (attention.lacks_corrections, attention.lacks_appointments) == (False, True)
 
 
@@ -283,6 +283,14 @@ def test_notices_that_release_0_12_saved_lack_those_of_yards():
     assert attention.counts["recalls"] == 11
     assert attention.lacks_yards
     assert not Attention.decode(attention.encode()).lacks_yards
+
+
+def test_notices_that_release_0_13_saved_keep_their_categories_and_lack_the_manual_masses():
+    attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 13)]))
+    assert list(attention.counts.values()) == [1, 2, 6, 3, 11, 12, 4, 5, 7, 8, 0, 9, 10]
+    assert attention.lacks_manual_masses
+    assert not attention.lacks_yards
+    assert not Attention.decode(attention.encode()).lacks_manual_masses
 
 
 def test_what_a_yard_signed_in_the_place_of_customs_is_listed(tmp_path):
