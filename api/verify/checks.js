@@ -23,6 +23,7 @@ import {
   verifyEd25519,
   witnessed,
 } from "./notes.js";
+import { payloadLines } from "./payload_text.js";
 import {
   MAX_RECEIPT_BYTES,
   MAX_TRANSPARENT_BYTES,
@@ -362,15 +363,7 @@ async function tlogProof(checks, data, context, report) {
     if (context.statement === null)
       throw new Malformed("a proof needs its statement, which is a separate file: drop it too");
     const parsed = await parseStatement(withoutOpenHeader(context.statement));
-    return [
-      parsed,
-      said("statement", {
-        kind: kindSaid(parsed.kind),
-        subject: parsed.subject,
-        issuer: parsed.issuer,
-        time: time(parsed.signedAt),
-      }),
-    ];
+    return [parsed, headerOf(parsed)];
   });
   const checkpoint = await logAndQuorum(
     checks,
@@ -389,8 +382,16 @@ async function tlogProof(checks, data, context, report) {
   });
   if (statement !== null)
     report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
-  if (!checks.failed().length) report.assessment = assessStatement(statement, checkpoint.times);
+  if (!checks.failed().length) showProven(report, statement, checkpoint.times);
   return null;
+}
+
+const headerOf = ({ kind, subject, issuer, signedAt }) =>
+  said("statement", { kind: kindSaid(kind), subject, issuer, time: time(signedAt) });
+
+function showProven(report, statement, signedAt) {
+  report.assessment = assessStatement(statement, signedAt);
+  report.signed = { header: headerOf(statement), lines: payloadLines(statement.payload) };
 }
 
 // --- COSE receipts: attached to a statement, or standalone
@@ -466,7 +467,7 @@ async function enoughReceipts(checks, statement, receipts, policy, report) {
       said("signed", { quorum: period.quorum, names: enough(period, names) }),
     ]);
   report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
-  if (!checks.failed().length) report.assessment = assessStatement(statement, new Map(names.map((name) => [name, 0])));
+  if (!checks.failed().length) showProven(report, statement, new Map(names.map((name) => [name, 0])));
 }
 
 // Describe the signers. Throw Untrue unless each side has as many as the policy requires.

@@ -313,6 +313,7 @@ function written(shown, name, found) {
   if (form) shown.append(make("p", "summary", `${t("box.number")} ${form.crossing.mrn}`));
   shown.append(answerList(assessment, isKnownKind));
   if (!form) shown.append(...lead(assessment, language).map((line) => make("p", "lead", line)));
+  if (found.holds && found.signed) shown.append(list(found.signed.header.in(language), found.signed.lines, true));
   if (paperCode && legs.length) shown.append(codeAnswer(compareWithCode(paperCode, legs)));
   for (const leg of legs) if (leg.form) shown.append(...provenBoxes(leg.form, leg !== found));
   const checks = make("ol", "checks");

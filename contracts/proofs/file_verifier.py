@@ -26,6 +26,10 @@ You can fetch proofs of whatever you may see. Only customs and auditors get proo
 which records exist. If your trust file requires [national signatures](docs/reference/keys.md#national-signatures),
 fetch with `--further`.
 
+Of a proven statement, `comity verify` prints the kind, the subject, the signer, the time by the signer's clock, and one
+line of JSON for each field of the payload. Control characters and repeated spaces are escaped. With `--json`, these are
+in `statement`.
+
 With `--json`, a check's `code`, such as `quorum_not_met`, is stable, or null; its `detail` may change.
 
 You may get a file that a newer release has made, in a format that yours does not know. `comity verify` checks it as far
@@ -161,19 +165,13 @@ def _check_tlog_proof(data: bytes, context: Context) -> Verification:
 
 def _of_statement(found: Verification, report: ProofReport) -> Verification:
     """Add what the proof of a statement shows."""
+    from comity._contracts.proofs.statement_facts import statement_facts
+
     statement = report.statement
     found.facts |= {
         "index": report.index,
         "tree_size": report.checkpoint.size if report.checkpoint else None,
-        "statement": None
-        if statement is None
-        else {
-            "id": statement.id_hex,
-            "kind": statement.kind,
-            "issuer": statement.iss,
-            "subject": statement.sub,
-            "iat_s": statement.iat_s,
-        },
+        "statement": None if statement is None else statement_facts(statement),
         "cosigned_at_s": report.cosigned_at_s,
     }
     found.tree, found.pin = report.checkpoint, report.pin

@@ -34,6 +34,7 @@ from comity._contracts.proofs.freshness.check import compare_with_ledger
 from comity._contracts.proofs.later_formats import not_verified
 from comity._contracts.proofs.pass_baseline import baseline_view
 from comity._contracts.proofs.pass_code import decode_pass_code
+from comity._contracts.proofs.statement_facts import statement_facts
 from comity._contracts.proofs.verifier_types import CheckList, Context, Verification
 from comity._ledger import time_format
 from comity._ledger.errors import Malformed, Untrue
@@ -195,15 +196,8 @@ def _check_quorum(checks: CheckList, policy: Policy, signed: tuple[str, ...]) ->
 def _transparent_facts(transparent: TransparentStatement | None) -> dict[str, Any]:
     if transparent is None:
         return {}
-    statement = transparent.statement
     return {
-        "statement": {
-            "id": statement.id_hex,
-            "kind": statement.kind,
-            "issuer": statement.iss,
-            "subject": statement.sub,
-            "iat_s": statement.iat_s,
-        },
+        "statement": statement_facts(transparent.statement),
         # Index and size are left out, because they are not signed.
         "receipts": [{"signer": each.signer, "origin": each.origin} for each in transparent.receipts],
     }

@@ -14,6 +14,7 @@ from typing import Any
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.queries.allowed_actions import schema_name
+from comity._ledger.statement import Statement
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 _COMMENT = (
@@ -30,6 +31,19 @@ def as_json(value: Any) -> Any:
     if isinstance(value, list | tuple):
         return [as_json(entry) for entry in value]
     return value
+
+
+def history_item(index: int, statement: Statement, block_time_ms: int) -> dict[str, Any]:
+    """Convert a statement to the JSON form that it has in a record's history."""
+    return {
+        "index": index,
+        "id": statement.id_hex,
+        "kind": statement.kind,
+        "iss": statement.iss,
+        "iat_s": statement.iat_s,
+        "block_time_ms": block_time_ms,
+        "payload": as_json(dict(statement.payload)),
+    }
 
 
 def payload_schema(contract: Contract, event: str) -> dict[str, Any]:

@@ -83,22 +83,39 @@ def prove_statement(
         raise Untrue(
             "not_in_log", f"statement {statement_id.hex()} is not among the {checkpoint.size} entries of the checkpoint"
         )
+    return _prove(source, checkpoint_note, policy, checkpoint.size, index, statement_id)
 
+
+def prove_entry(source: TileSource, checkpoint_note: bytes, policy: Policy, index: int) -> tuple[Proof, bytes]:
+    """Like `prove_statement`, for the entry with this number. It may be a block record or the genesis record."""
+    size = verify_checkpoint(checkpoint_note, policy).size
+    if not 0 <= index < size:
+        raise Untrue("not_in_log", f"there is no entry {index}: the last entry of the checkpoint is {size - 1}")
+    return _prove(source, checkpoint_note, policy, size, index, leaf_hash(_entry(source, size, index)))
+
+
+def _prove(
+    source: TileSource, checkpoint_note: bytes, policy: Policy, size: int, index: int, leaf: bytes
+) -> tuple[Proof, bytes]:
     def read_tile(level: int, at: int, _: int) -> bytes:
-        return source.tile(tile_path(level, at, tile_width(level, at, checkpoint.size)))
+        return source.tile(tile_path(level, at, tile_width(level, at, size)))
 
     try:
-        hashes = inclusion_proof(index, checkpoint.size, read_tile)
+        hashes = inclusion_proof(index, size, read_tile)
     except Misuse as error:
         raise Malformed("bad_archive", str(error)) from error
     proof = Proof(index, tuple(hashes), checkpoint_note)
-    verify_proof(proof, statement_id, policy)
-    tile, at = divmod(index, TILE_WIDTH)
-    width = tile_width(ENTRIES, tile, checkpoint.size)
-    raw = decode_entry_bundle(source.tile(tile_path(ENTRIES, tile, width)), width)[at]
-    if leaf_hash(raw) != statement_id:
+    verify_proof(proof, leaf, policy)
+    raw = _entry(source, size, index)
+    if leaf_hash(raw) != leaf:
         raise Untrue("archive_differs", f"entry {index} does not match its leaf hash")
     return proof, raw
+
+
+def _entry(source: TileSource, size: int, index: int) -> bytes:
+    tile, at = divmod(index, TILE_WIDTH)
+    width = tile_width(ENTRIES, tile, size)
+    return decode_entry_bundle(source.tile(tile_path(ENTRIES, tile, width)), width)[at]
 
 
 def _find(source: TileSource, size: int, leaf: bytes, progress: Progress | None) -> int | None:

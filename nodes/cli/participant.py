@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 import sys
 from pathlib import Path
 from textwrap import indent
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -19,6 +20,7 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.codes import hash_digits
 from comity._ledger.statement import Statement, parse_statement, parse_statement_sequence
 from comity._ledger.time_format import DAY, time_text
+from comity._ledger.tlog.entry import parse_entry
 from comity._nodes.cli import enrol_list as _enrol_list
 from comity._nodes.cli import enrol_terminal
 from comity._nodes.cli.connection import (
@@ -46,8 +48,12 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
 from comity._nodes.terminal import unfiltered
 
+if TYPE_CHECKING:
+    from comity._api.client.http import Client
+
 # Twice a gateway's limit for one request. Longer files are sent in several requests.
 MAX_STATEMENTS_PER_FILE = 100_000
+_is_entry_number = re.compile(r"0|[1-9][0-9]{0,14}").fullmatch
 MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
 
 _open_option = click.option(
@@ -302,7 +308,7 @@ def _result(result: Any, raw: bytes) -> dict[str, Any]:
 
 
 @click.command()
-@click.argument("statement", metavar="ID_OR_FILE")
+@click.argument("statement", metavar="ID|ENTRY|FILE")
 @gateway_option(required=False)
 @click.option(
     "--archive",
@@ -355,7 +361,8 @@ def proof(
 ) -> None:
     """Fetch the proof of a statement, and the statement itself.
 
-    Name the statement by its id (64 hexadecimal digits) or by its file. `comity verify` checks the proof offline.
+    Name the statement by its id (64 hexadecimal digits), by its file, or by the number of its entry, as in an audit's
+    report. A gateway looks up a number only for customs and auditors. `comity verify` checks the proof offline.
 
     With --archive you need no gateway. The command builds the proof from the files of an archive: a folder, or the
     address of a web server that serves such a folder. It verifies the proof under --policy before it writes it.
@@ -372,13 +379,14 @@ def proof(
         stop("--further needs --gateway and --format tlog", EXIT_USAGE)
     file = Path(statement)
     statement_id = parse_statement(_statements(file)[0]).id_hex if file.exists() else hash_digits(statement)
-    if not statement_id:
-        stop(f"{statement}: is neither a file nor an id of 64 hexadecimal digits", EXIT_USAGE)
+    if not statement_id and not _is_entry_number(statement):
+        stop(f"{statement}: is neither a file, an entry's number nor an id of 64 hexadecimal digits", EXIT_USAGE)
     beside = out.with_suffix(STATEMENT_SUFFIX)
     if form == "tlog" and beside == out:
         stop(f"{out}: the statement is written under this name: use another extension, such as .tlog-proof", EXIT_USAGE)
     if form == "scitt":
         with open_client(gateway or "", participant_id, key) as client:
+            statement_id = statement_id or _id_of_entry(client, int(statement))
             client.proof(statement_id, wait_s=wait_s)
             write_new(out, client.receipt(statement_id, authority=authority))
         alone = f"a receipt of {authority} alone, without the statement; " if authority else ""
@@ -386,9 +394,14 @@ def proof(
         click.echo(f"{out}: {alone}verify with: {command('verify', out, *named, '--policy', 'POLICY')}")
         return
     if archive is not None and policy_path is not None:
-        data, raw = _prove_from_archive(archive, read_policy(policy_path), statement_id)
+        data, raw = _prove_from_archive(archive, read_policy(policy_path), statement_id or int(statement))
+        if not isinstance(parse_entry(raw), Statement):
+            certificate = command("find", "MRN", "--archive", archive, "--policy", policy_path, "--out", "FOLDER")
+            advice = f"For what happened to a truck, make its certificate: {certificate}"
+            stop(f"entry {statement} is the ledger's own record, and no signed statement. {advice}", EXIT_FAILED)
     else:
         with open_client(gateway or "", participant_id, key) as client:
+            statement_id = statement_id or _id_of_entry(client, int(statement))
             data = client.proof(statement_id, wait_s=wait_s, further=further)
             raw = client.statement(statement_id).raw
     files = [(out, data, PUBLIC_FILE_MODE)]
@@ -398,9 +411,16 @@ def proof(
     click.echo(f"{out}: verify with: {command('verify', out, '--policy', 'POLICY')}")
 
 
-def _prove_from_archive(archive: str, policy: bytes, statement_id: str) -> tuple[bytes, bytes]:
+def _id_of_entry(client: Client, number: int) -> str:
+    rows = client._query("/v1/entries", {"before": number + 1, "limit": 1})["entries"]
+    if not rows or rows[0]["index"] != number:
+        stop(f"entry {number} is no final statement: it is the record of a block, or does not exist yet", EXIT_FAILED)
+    return str(rows[0]["id"])
+
+
+def _prove_from_archive(archive: str, policy: bytes, id_or_entry: str | int) -> tuple[bytes, bytes]:
     from comity._api.client.static_archive import ArchiveSite, ArchiveUnreachable
-    from comity._ledger.archive.proofs import ArchiveFolder, prove_statement
+    from comity._ledger.archive.proofs import ArchiveFolder, prove_entry, prove_statement
     from comity._ledger.tlog.policy import parse_policy
     from comity._ledger.tlog.proof import format_proof
 
@@ -409,10 +429,12 @@ def _prove_from_archive(archive: str, policy: bytes, statement_id: str) -> tuple
         stop(f"{archive}: there is no such folder", EXIT_UNAVAILABLE)
 
     try:
-        with progress_bar("entries") as progress:
-            found, raw = prove_statement(
-                source, source.checkpoint(), parse_policy(policy), bytes.fromhex(statement_id), progress
-            )
+        note, trusted = source.checkpoint(), parse_policy(policy)
+        if isinstance(id_or_entry, int):
+            found, raw = prove_entry(source, note, trusted, id_or_entry)
+        else:
+            with progress_bar("entries") as progress:
+                found, raw = prove_statement(source, note, trusted, bytes.fromhex(id_or_entry), progress)
     except LedgerError as error:
         stop(f"{archive}: {error}", EXIT_FAILED)
     except ArchiveUnreachable as error:

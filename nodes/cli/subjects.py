@@ -38,8 +38,13 @@ Purpose = Literal["question", "decision", "certificate"]
 
 
 def subject_of(client: Client, contract: str, typed: str, purpose: Purpose = "question") -> str:
+    return mrn_of(client, typed, purpose) if contract == "escort" else exact_subject(contract, typed)
+
+
+def exact_subject(contract: str, typed: str) -> str:
+    """Return a subject in its canonical spelling, without a search."""
     if contract == "escort":
-        return mrn_of(client, typed, purpose)
+        return canonical_identifier(parse_mrn, typed, "MRN")
     if contract == "equipment":
         try:
             return typed_equipment(typed)
@@ -66,7 +71,7 @@ def mrn_of(client: Client, typed: str, purpose: Purpose, advise: Callable[[], st
     `advise` may say what to do with a plate that has no open trip.
     """
     if not is_plate(typed):
-        return canonical_identifier(parse_mrn, typed, "MRN")
+        return exact_subject("escort", typed)
     found = list(islice(client.find(typed), MAX_TRIPS_COMPARED))
     trips = [each for each in found if _has_plate(each, typed)]
     others = [] if purpose == "decision" else _with_other_plate(client, found, typed)

@@ -13,7 +13,7 @@ const bytes = (text) => (text === null ? null : Uint8Array.from(Buffer.from(text
 const cases = JSON.parse(await readFile(process.argv[2], "utf8"));
 const reports = [];
 for (const { policy, file, statement, now } of cases) {
-  const { holds, checks, kind, summary, notChecked, told, account, balance, documents, assessment, form } =
+  const { holds, checks, kind, summary, notChecked, told, account, balance, documents, assessment, form, signed } =
     await verify(bytes(file), {
       policy: bytes(policy),
       statement: bytes(statement),
@@ -32,6 +32,7 @@ for (const { policy, file, statement, now } of cases) {
   const inWords = (language) => [lead(assessment, language), answers(assessment, language).map(Object.values)];
   reports.push({
     assessment,
+    payload: signed?.lines ?? null,
     answers: Object.fromEntries(Object.keys(LANGUAGES).map((language) => [language, inWords(language)])),
     boxes:
       form && Object.keys(LANGUAGES).map((each) => [outcomeOf(form, each), boxesOf(form, each).map(Object.values)]),

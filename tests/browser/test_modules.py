@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import random
 import re
+import subprocess
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -11,7 +13,9 @@ from typing import Any
 import pytest
 
 from comity._api.documents.certificates.builder import certificate_of_archive
+from comity._contracts.kernel.plain_view import plain_json_view
 from comity._contracts.proofs.certificate import MAX_CERTIFICATE_BYTES
+from comity._contracts.proofs.statement_facts import payload_lines
 from comity._ledger import cbor
 from comity._ledger.tlog.proof_check import Verdict
 from tests.support.browser.cases import Case, good, on_the_way, tampered
@@ -21,6 +25,7 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts import floods
 from tests.support.harnesses.chained_post import eventful_day
 from tests.support.harnesses.signed_chain import DECLARED, POLICY, SignedChain
+from tests.support.paths import ROOT
 from tests.support.proofs.assessment import SEED, crossings, cuts
 from tests.support.proofs.forgery import forged_certificates
 from tests.support.proofs.mass_certificates import certificates as certificates_6
@@ -38,6 +43,30 @@ def test_valid_files_pass_with_the_same_checks_and_wording(node: str, tmp_path: 
         assert report["summary"] != "", case.name
         left_out = [line for line in expected.not_checked if "left out" in line]
         assert [line for line in report["notChecked"] if "left out" in line] == left_out, case.name
+
+
+def test_the_page_shows_the_payload_of_a_proven_statement_as_the_command_does(node: str, tmp_path: Path) -> None:
+    cases = tuple(case for case in good() if "statement" in case.expected().facts)
+
+    shown = [report["payload"] for report in run(node, cases, tmp_path)]
+
+    assert shown == [payload_lines(case.expected().facts["statement"]["payload"]) for case in cases]
+    assert any(shown)
+
+
+def test_the_page_escapes_a_payload_as_the_command_does(node: str) -> None:
+    text = 'a"\\\n\r\x1b[2K\x7f\x85\u2028\u202e\u00a0\u3000\U000e0041 海关   😀'
+    payload = {text: [text, b"\x00\xff", None, True, -1, 2**64 - 1], "map": {"a": {}, 7: []}}
+    raw = cbor.encode(payload)
+    program = """
+        const { decode } = await import("./api/verify/cbor.js");
+        const { payloadLines } = await import("./api/verify/payload_text.js");
+        console.log(JSON.stringify(payloadLines(decode(Uint8Array.from(Buffer.from(process.argv[1], "hex")), 999))));
+    """
+
+    shown = subprocess.check_output([node, "--input-type=module", "-e", program, raw.hex()], cwd=ROOT)
+
+    assert json.loads(shown) == payload_lines(plain_json_view(cbor.decode(raw, max_bytes=999)))
 
 
 def test_the_page_says_of_abridged_certificates_what_the_command_line_says(node: str, tmp_path: Path) -> None:

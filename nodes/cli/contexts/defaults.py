@@ -19,6 +19,8 @@ from comity._nodes.config.contexts import Context, ContextFolder
 _GATEWAY, _POLICY = ("--gateway",), ("--policy",)
 _ONLINE = ("--gateway", "--as", "--key")
 _ALL = (*_ONLINE, *_POLICY)
+_RECORDS = ("declaration", "movement", "participant", "document", "equipment", "weather")
+_WITH_ARCHIVE = ("find", "proof", "profile", *(f"{each} history" for each in _RECORDS))
 _PROBE_S = 3.0
 _CA_VARIABLE = "SSL_CERT_FILE"
 # What the command line has, by option, or by the name of an argument.
@@ -36,7 +38,7 @@ def _public(typed: _Typed) -> tuple[str, ...]:
 
 # The options to supply, for commands in which the presence of an option selects what they do.
 _MODES: dict[str, Callable[[_Typed], tuple[str, ...]]] = {
-    **dict.fromkeys(("find", "proof", "profile"), lambda typed: _POLICY if "--archive" in typed else _ONLINE),
+    **dict.fromkeys(_WITH_ARCHIVE, lambda typed: _POLICY if "--archive" in typed else _ONLINE),
     **dict.fromkeys(("status", "envelope keys"), _public),
     **dict.fromkeys(
         (f"membership {each}" for each in ("check", "policy", "propose", "show")),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from comity._nodes.cli.files.documents import document
 from comity._nodes.cli.official_documents import deciding, issuing, reading
-from comity._nodes.cli.questions.records import history_command
+from comity._nodes.cli.questions.history import history_command
 from comity._nodes.cli.statements.commands import event_command
 
 for _command in (

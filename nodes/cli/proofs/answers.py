@@ -12,8 +12,10 @@ from comity._api.messages.formatting import labelled, translate
 from comity._contracts.proofs.freshness.check import NO_TREE
 from comity._contracts.proofs.proof_verifiers import FURTHER_DANGERS
 from comity._contracts.proofs.retired_keys import NOT_CHECKED, PASS_NOT_CHECKED
+from comity._contracts.proofs.statement_facts import payload_lines
 from comity._contracts.proofs.verifier_types import Verification
 from comity._ledger.safe_text import escape_controls
+from comity._ledger.time_format import time_text
 
 _COLOURS = {True: "green", False: "red", None: "yellow"}
 
@@ -39,6 +41,16 @@ def echo_particular_limits(found: Verification, language: str) -> None:
     for limit in (NO_TREE, FURTHER_DANGERS):
         if limit in found.not_checked:
             click.secho(f"\n  {labelled(language, translate(language, 'verify.notChecked'), limit)}", fg="yellow")
+
+
+def echo_statement(found: Verification, language: str) -> None:
+    """Print who signed a proven statement, when, and its payload."""
+    statement = found.facts["statement"]
+    header = {name: statement[name] for name in ("kind", "subject", "issuer")}
+    click.echo(f"\n  {plain(translate(language, 'check.statement', **header, time=time_text(statement['iat_s'])))}")
+    if found.kind != "disclosure":  # its reader asks about the opened fields
+        for line in payload_lines(statement["payload"]):
+            click.echo(f"    {line}")
 
 
 def echo_proven_boxes(found: Verification, language: str) -> None:

@@ -273,6 +273,7 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         echo_fields,
         echo_particular_limits,
         echo_proven_boxes,
+        echo_statement,
         plain,
     )
 
@@ -291,6 +292,8 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         click.echo()
     for line in sentences:
         click.echo(f"  {plain(line)}")
+    if found.holds and "statement" in found.facts:
+        echo_statement(found, language)
     if has_boxes:
         echo_proven_boxes(found, language)
     if not verbose:

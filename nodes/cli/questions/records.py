@@ -1,4 +1,4 @@
-"""The commands `show` and `history`, for a record of any contract."""
+"""The command `show`, and a gateway's view of a record of any contract."""
 
 from __future__ import annotations
 
@@ -13,16 +13,13 @@ from comity._contracts.kernel.recall_notes import OPEN_RECALL_CODES
 from comity._nodes.cli.next_commands import read_task
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.questions.verdicts import fetch_verdicts
-from comity._nodes.cli.record_text import View, fact_lines, fields_text, flattened, state_text
+from comity._nodes.cli.record_text import View, fact_lines, flattened, state_text
 from comity._nodes.cli.session import Session, with_session
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, subject_of
-from comity._nodes.cli.text import local_time, table
+from comity._nodes.cli.text import local_time
 from comity._nodes.cli.truck_hold_review import hold_warnings
 from comity._nodes.exit_status import EXIT_FAILED
-
-# These would fill the screen, and `--json` has them.
-_LONG_FIELDS = ("content", "route", "key", "attachments", "figures")
 
 
 @contextmanager
@@ -104,7 +101,7 @@ def show_command(contract: str) -> click.Command:
     return command
 
 
-def _statements(session: Session, contract: str, subject: str) -> Iterator[View]:
+def statements_of(session: Session, contract: str, subject: str) -> Iterator[View]:
     first: int | None = 0
     while first is not None:
         page = _view(session, contract, subject, first)
@@ -114,30 +111,7 @@ def _statements(session: Session, contract: str, subject: str) -> Iterator[View]
 
 def statement_at(session: Session, contract: str, subject: str, entry: int) -> bytes:
     """Return the id of the statement that `history` lists under an entry number."""
-    for each in _statements(session, contract, subject):
+    for each in statements_of(session, contract, subject):
         if each["index"] == entry:
             return bytes.fromhex(each["id"])
     raise click.UsageError(f"--entry: the history of {subject} has no entry {entry}")
-
-
-def _history_row(statement: View) -> tuple[str, ...]:
-    event = statement["kind"].partition(".")[2].replace("_", "-")
-    details = fields_text({name: each for name, each in statement["payload"].items() if name not in _LONG_FIELDS})
-    return str(statement["index"]), local_time(statement["block_time_ms"]), event, statement["iss"], details
-
-
-def history_command(contract: str) -> click.Command:
-    @click.command("history")
-    @click.argument("subject", metavar=NOUNS[contract], shell_complete=completer(contract))
-    @with_session
-    def command(session: Session, subject: str, positions: bool = True) -> None:
-        """Show who signed what, and when."""
-        subject = subject_of(session.client, contract, subject)
-        every = _statements(session, contract, subject)
-        statements = [each for each in every if positions or each["kind"] != "escort.position"]
-        lines = table(("ENTRY", "RECORDED", "STATEMENT", "SIGNED BY", ""), [*map(_history_row, statements)])
-        session.show({"subject": subject, "history": statements}, [subject, *lines])
-
-    if contract == "escort":
-        command.params.insert(1, click.Option(["--positions"], is_flag=True, help="Include the truck's positions."))
-    return command

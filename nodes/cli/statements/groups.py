@@ -6,7 +6,8 @@ import click
 
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.questions import lists
-from comity._nodes.cli.questions.records import history_command, show_command
+from comity._nodes.cli.questions.history import history_command
+from comity._nodes.cli.questions.records import show_command
 from comity._nodes.cli.statements import plans, tasks, truck_holds
 from comity._nodes.cli.statements.commands import event_command, event_commands
 from comity._nodes.cli.statements.tare_list import import_tares

@@ -47,7 +47,7 @@ from comity._contracts.queries import lists
 from comity._contracts.queries.figures.posts import AT_POSTS, concerns_post
 from comity._contracts.queries.names import states_of
 from comity._contracts.queries.work import LISTINGS
-from comity._contracts.reference.json_schema import as_json, payload_schemas
+from comity._contracts.reference.json_schema import history_item, payload_schemas
 from comity._ledger.statement import parse_statement
 
 HISTORY_PAGE_ENTRIES = 200
@@ -258,17 +258,7 @@ async def _history(gateway: Gateway, caller: Principal, contract: str, subject: 
         if kind_parts(statement.kind)[0] != contract:  # records of two contracts may have the same subject
             continue
         if await gateway.access.may_read(caller, statement, entry.index):
-            history.append(
-                {
-                    "index": entry.index,
-                    "id": statement.id_hex,
-                    "kind": statement.kind,
-                    "iss": statement.iss,
-                    "iat_s": statement.iat_s,
-                    "block_time_ms": entry.block_time_ms,
-                    "payload": as_json(dict(statement.payload)),
-                }
-            )
+            history.append(history_item(entry.index, statement, entry.block_time_ms))
     # A validator also ends a page early when it is large. It then names the index of the entry that did not fit.
     more = bool(reply.entries) and bool((await gateway.pool.entries(reply.next, 1, subject)).entries)
     return {"history": history, "history_next": reply.next if more else None}
