@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from comity._contracts.audit.movement_review import RecordObserver, review_all
 from comity._contracts.audit.notices import NoticingWorkingSet
+from comity._contracts.audit.saved_review import decode_review, encode_review
 from comity._contracts.execute import BlockExecution, genesis_state
 from comity._contracts.governance.authority_keys import read_authority_keys
 from comity._contracts.governance.extra_cosigners import read_agreed_cosigners
@@ -53,8 +54,11 @@ class ReplayedBlock:
 class ContractReplay:
     """The contract logic that `ledger.audit.run.audit_archive` needs to replay a log."""
 
-    def review_all(self, state: AuditState) -> Review:
-        return review_all(state)
+    def review_all(self, state: AuditState, saved: bytes) -> Review:
+        return decode_review(saved) if saved else review_all(state)
+
+    def encode_review(self, review: Review) -> bytes:
+        return encode_review(review)
 
     def genesis_state(self, genesis: Genesis) -> Mapping[str, bytes]:
         return genesis_state(genesis)
@@ -78,8 +82,8 @@ class ObservedReplay(ContractReplay):
     def __init__(self, observer: RecordObserver) -> None:
         self._observer = observer
 
-    def review_all(self, state: AuditState) -> Review:
-        return review_all(state, self._observer)
+    def review_all(self, state: AuditState, saved: bytes) -> Review:
+        return review_all(state, self._observer)  # a saved review would show the observer nothing
 
     def __reduce__(self) -> tuple[type[ContractReplay], tuple[()]]:
         # Workers only execute blocks, and the observer may hold private keys.

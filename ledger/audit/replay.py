@@ -98,8 +98,14 @@ class Replay(Protocol):
     def further_cosigners(self, state: StateReader) -> AgreedCosigners | None:
         """Return the extra cosigners that the authorities have agreed, if any."""
 
-    def review_all(self, state: AuditState) -> Review | None:
-        """Judge the records at the end of the log. Return None if there is nothing to judge."""
+    def review_all(self, state: AuditState, saved: bytes) -> Review | None:
+        """Judge the records at the end of the log. Return None if there is nothing to judge.
+
+        `saved` is empty, or the encoded review of this very state. Raises Malformed if it cannot be read.
+        """
+
+    def encode_review(self, review: Review) -> bytes:
+        """Return the form in which a saved audit keeps a review."""
 
 
 def _execution_fault(index: int, error: Exception) -> Fault:

@@ -385,7 +385,12 @@ class Audit:
 
     def _review(self, state: AuditState) -> Review | None:
         """Judge all movements. The audit of a period judges only its own."""
-        return self.replay.review_all(state)
+        header = None if self.since is None else self.since.header
+        saved = header.review if header is not None and header.state_root == state.root else b""
+        try:
+            return self.replay.review_all(state, saved)
+        except Malformed as error:
+            raise Misuse(f"{error}: audit from the beginning") from error
 
     def _unless_modified(self, view: ArchiveView, report: AuditReport) -> AuditReport:
         if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):
@@ -557,6 +562,7 @@ class Audit:
             records=sum(1 for _ in state.records()),
             state_root=state.root,
             attention=blocks.attention.encode(),
+            review=b"" if report.movements is None else self.replay.encode_review(report.movements),
         )
         write_saved(save.path, header, checks.unique.numbers(), state.records())
 

@@ -1,8 +1,8 @@
 """Saves the state of an audit, so that the next audit of the same log can resume from it.
 
 The auditor must keep this file as safely as the policy file, because one claim in it cannot be checked again: that the
-entries before its checkpoint were audited and had no fault, and what in them needs attention. Everything else is
-compared with the next archive before it is used.
+entries before its checkpoint were audited and had no fault, and what in them needs attention, including the
+verdicts of their movements. Everything else is compared with the next archive before it is used.
 
 The checkpoint must be a prefix of the archive's tree (a consistency proof, computed from the tiles). The genesis record
 and the last block record must be in that tree at the indexes that the file names. The records must give the state root
@@ -21,6 +21,7 @@ but tampering is not: an attacker can recompute the hash.
 
 After a clean audit, `--save` lets the next one read only the new entries, with `--since`. That audit does not notice
 if your copy of an old entry has been altered since, unless it reads them all for `--html` or `--tables`.
+Without a new entry it also keeps the saved verdicts of the movements, except for `--html` and `--values`.
 
 `--since` takes that file only under the release that wrote it, because a corrected program might find more. It also
 needs the same trust file, or an update of it. An archive that does not extend the earlier one fails check 8, and is
@@ -72,6 +73,7 @@ class SavedAuditHeader:
     records: int
     state_root: bytes
     attention: bytes = b""  # an encoded `Attention`; empty and not written in a file of release 0.4.0 or earlier
+    review: bytes = b""  # the movements as judged at `size`, in the contracts' encoding; not written if empty
 
     @property
     def bundles(self) -> int:
@@ -79,14 +81,16 @@ class SavedAuditHeader:
         return self.size // TILE_WIDTH
 
     def encode(self) -> bytes:
-        return cbor.encode({name: getattr(self, name) for name in _TYPES if name != "attention" or self.attention})
+        return cbor.encode(
+            {name: getattr(self, name) for name in _TYPES if name not in _OPTIONAL or getattr(self, name)}
+        )
 
     @classmethod
     def decode(cls, data: bytes) -> SavedAuditHeader:
         value = cbor.decode(data, max_bytes=MAX_SAVED_HEADER_BYTES, max_items=MAX_SAVED_HEADER_BYTES)
-        if type(value) is not dict or value.keys() | {"attention"} != _TYPES.keys():
+        if type(value) is not dict or value.keys() | _OPTIONAL.keys() != _TYPES.keys():
             raise Malformed("bad_audit_state", "header of the saved audit has missing or unknown members")
-        members: dict[str, Any] = {"attention": b""} | {str(name): each for name, each in value.items()}
+        members: dict[str, Any] = _OPTIONAL | {str(name): each for name, each in value.items()}
         for name, kind in _TYPES.items():
             if type(members[name]) is not kind:
                 raise Malformed("bad_audit_state", f"{name} of the saved audit must be {kind.__name__}")
@@ -121,7 +125,9 @@ _TYPES: dict[str, type] = {
     "records": int,
     "state_root": bytes,
     "attention": bytes,
+    "review": bytes,
 }
+_OPTIONAL: dict[str, Any] = {"attention": b"", "review": b""}
 
 
 def check_continues(header: SavedAuditHeader, tree: ArchiveTree, size: int, root: bytes) -> None:

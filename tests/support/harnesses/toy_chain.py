@@ -56,7 +56,7 @@ class Replay:
     def further_cosigners(self, state):
         return None
 
-    def review_all(self, state):
+    def review_all(self, state, saved):
         return None
 
 

@@ -264,6 +264,32 @@ def test_a_correction_is_listed_once_although_the_truck_is_in_order(tmp_path, ve
     assert f"difference -800 kg; signed by {KZ}" in audit_again(tmp_path).stdout
 
 
+def test_without_a_new_entry_a_resumed_audit_judges_no_movement_again(tmp_path, monkeypatch):
+    saved = tmp_path / "saved"
+    full = json.loads(audit(troubled_day().post, tmp_path, "--json", "--save", saved).stdout)
+    judged = [line for line in audit_again(tmp_path).stdout.splitlines() if line.startswith("      ")]
+    monkeypatch.delattr("comity._contracts.audit.replay.review_all")
+
+    resumed = json.loads(audit_again(tmp_path, "--json", "--since", saved, "--save", saved).stdout)
+    text = audit_again(tmp_path, "--since", saved).stdout
+
+    assert full["movements"]["count"] > 0
+    assert {**resumed, "audited_before": 0, "entries": 0} == {**full, "audited_before": 0, "entries": 0}
+    assert "\n".join(judged) == "\n".join(line for line in text.splitlines() if line.startswith("      "))
+
+
+def test_a_new_entry_makes_a_resumed_audit_judge_the_movements_again(tmp_path):
+    post = ChainedPost(NEWEST_ESCORT)
+    post.trip(ucr := post.declare(), "started")
+    before = json.loads(audit(post, tmp_path, "--json", "--save", tmp_path / "saved").stdout)
+    post.do("declaration.withdraw_recognition", CN, ucr, c.decision())
+
+    resumed = json.loads(audit(post, tmp_path, "--json", "--since", tmp_path / "saved").stdout)
+
+    assert resumed["movements"] != before["movements"]
+    assert resumed["movements"] == json.loads(audit_again(tmp_path, "--json").stdout)["movements"]
+
+
 def test_notices_that_were_saved_without_corrections_keep_their_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 6)]))
     assert (list(attention.counts.values()), attention.lacks_corrections) == (
