@@ -10,7 +10,7 @@ it. The table `manual_masses` has them all, and `examples/queries/manual-masses-
 | `typed` | signed a truck's gross mass, perhaps copied from a scale's ticket | that mass |
 | `typed_tare` | signed its empty mass, other than in the plan | that mass |
 | `omitted` | gave a reason in place of a mass | none |
-| `dismissed` | put a weighing's findings down to a misreading, the vehicle or a data error | the first one's `seen` |
+| `dismissed` | dismissed a weighing's findings as misread, or corrected its mass | the first one's `seen` |
 
 The signer's role at the time of signing counts. Masses from terminals and customs systems are not listed, nor are those
 of joint rulings.

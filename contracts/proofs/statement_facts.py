@@ -13,7 +13,8 @@ from comity._ledger.safe_text import escape_controls
 if TYPE_CHECKING:
     from comity._ledger.statement import Statement
 
-_UNUSUAL_SPACE = re.compile(r"[^\S ]")
+# The Hangul fillers and the empty Braille pattern are no spaces to Unicode, but look like them.
+_UNUSUAL_SPACE = re.compile(r"[^\S ]|[\u115f\u1160\u2800\u3164\uffa0]")
 
 
 def statement_facts(statement: Statement) -> dict[str, Any]:

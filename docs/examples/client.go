@@ -1,7 +1,7 @@
 // A client for a truck or a carrier, which can be stopped and started at any moment.
 //
 //	client send KIND SUBJECT PAYLOAD.json   signs a statement, and sends all that are not final yet
-//	client send                             only sends those
+//	client send                             only sends those: run this after a restart, and do not sign again
 //	client collect                          files the certificate of each trip that ends, until it is stopped
 //
 // Build it with `go mod init client && go get github.com/fxamacker/cbor/v2@v2.9.0 && go build client.go`.
@@ -225,13 +225,17 @@ func follow(token func() string) error {
 		return err
 	}
 	defer stream.Close()
-	id, lines := "", bufio.NewScanner(stream)
+	id, event, lines := "", "", bufio.NewScanner(stream)
 	for lines.Scan() {
 		field, value, _ := strings.Cut(lines.Text(), ": ")
 		switch {
 		case field == "id":
 			id = value
-		case field == "data":
+		case field == "event":
+			event = value
+		case field == "data" && event == "problem":
+			return errors.New(value)
+		case field == "data" && event == "ended":
 			var ending struct{ Mrn string }
 			if err := json.Unmarshal([]byte(value), &ending); err != nil {
 				return err // the stream broke within this line

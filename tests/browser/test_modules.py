@@ -55,7 +55,7 @@ def test_the_page_shows_the_payload_of_a_proven_statement_as_the_command_does(no
 
 
 def test_the_page_escapes_a_payload_as_the_command_does(node: str) -> None:
-    text = 'a"\\\n\r\x1b[2K\x7f\x85\u2028\u202e\u00a0\u3000\U000e0041 海关   😀'
+    text = 'a"\\\n\r\x1b[2K\x7f\x85\u2028\u202e\u00a0\u3000\u2800\u3164\U000e0041 海关   😀'
     payload = {text: [text, b"\x00\xff", None, True, -1, 2**64 - 1], "map": {"a": {}, 7: []}}
     raw = cbor.encode(payload)
     program = """

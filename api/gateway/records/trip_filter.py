@@ -77,14 +77,19 @@ TripFilterDep = Annotated[TripFilter, Depends(_trip_filter)]
 async def _billing_filter(
     wanted: TripFilterDep,
     carrier: Annotated[str, Query(max_length=64, description="Only of this carrier.")] = "",
-    ended_from: Annotated[DayBound | None, Query(description="Only trips that ended on this day, or later.")] = None,
-    ended_to: Annotated[DayBound | None, Query(description="Only trips that ended on this day, or earlier.")] = None,
+    ended_from: Annotated[
+        DayBound | None,
+        Query(description="Only trips that were last discharged or cancelled on this day, or later."),
+    ] = None,
+    ended_to: Annotated[DayBound | None, Query(description="The same, up to and including this day.")] = None,
     utc_offset_min: UtcOffsetMin = None,
 ) -> TripFilter:
     if ended_from is None and ended_to is None:
         return wanted._replace(carrier=carrier)
     days = requested_days(ended_from, ended_to, utc_offset_min)
     ended = Period(days.from_ms or 0, END_OF_TIME_MS if days.until_ms is None else max(0, days.until_ms))
+    if ended.until_ms <= ended.from_ms:
+        raise Problem("bad_request", "ended_from, ended_to: expected a period that ends after it begins")
     planned = wanted.period._replace(until_ms=min(wanted.period.until_ms, ended.until_ms))
     return wanted._replace(carrier=carrier, ended=ended, period=planned)
 

@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from zipfile import BadZipFile, ZipFile
 
+import click
+
 from comity._contracts.proofs.file_verifier import KINDS, verify_file
 from comity._contracts.proofs.verifier_types import CheckList, Context, Verification
 from comity._nodes.cli.offline import stop
@@ -33,6 +35,7 @@ def is_bundle(file: Path) -> bool:
 
 def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verification]]:
     """The index proves nothing, and is left out. A trip that the gateway calls missing is a failure."""
+    click.echo(f"note: nothing proves that {str(file)!r} has all your trips, and its index is not checked", err=True)
     with ZipFile(file) as bundle:
         for member in (each for each in bundle.infolist() if each.filename != _INDEX and not each.is_dir()):
             shown = Path(f"{file}/{member.filename}")
@@ -41,10 +44,21 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
                     data = opened.read(_READ_BYTES)
             except (BadZipFile, zlib.error, EOFError, RuntimeError) as error:  # the last is for a password or a method
                 stop(f"{str(shown)!r} cannot be read: {error}. Download the file again", EXIT_UNAVAILABLE)
-            yield shown, _missing(data) if member.filename == _MISSING else verify_file(data, member.filename, context)
+            yield shown, _verify_member(member.filename, data, context)
 
 
-def _missing(reasons: bytes) -> Verification:
+def _verify_member(name: str, data: bytes, context: Context) -> Verification:
+    if name == _MISSING:
+        return _failure("complete", f"certificates are missing: {data.decode(errors='replace')[:_SHOWN_CHARS].strip()}")
+    found = verify_file(data, name, context)
+    # Nobody reads a thousand answers, so one good certificate must not stand in for the others.
+    mrns = [each.mrn for each in found.assessment.crossings]
+    if found.holds and mrns != [Path(name).stem]:
+        return _failure("name", f"expected the certificate of {Path(name).stem}, got {', '.join(mrns) or found.kind}")
+    return found
+
+
+def _failure(check: str, detail: str) -> Verification:
     checks = CheckList()
-    checks.fails("complete", f"certificates are missing: {reasons.decode(errors='replace')[:_SHOWN_CHARS].strip()}")
+    checks.fails(check, detail)
     return Verification("unknown", checks.made)

@@ -155,6 +155,7 @@ def test_trips_and_certificates_are_chosen_by_carrier_and_by_the_day_of_their_en
     assert b"ORDER-4710" in bundle.read("index.csv")
     for other in ({"carrier": CARRIER, "ended_from": day}, {"ended_from": day + timedelta(1)}):
         assert mrn not in get(world, "/v1/trips", OFFICER, **other).text
+    assert get(world, "/v1/trips", ended_from=day, ended_to=day - timedelta(1)).status_code == 400
 
 
 def test_a_filter_that_is_not_applied_is_named(world):

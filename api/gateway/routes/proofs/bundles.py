@@ -139,7 +139,8 @@ async def get_certificates(
     async for _, listed in scan_trips(gateway, caller, wanted):
         scanned += 1
         if scanned > MAX_SCANNED_TRIPS and (wanted.carrier or wanted.ended):
-            raise Problem("too_many", f"expected at most {MAX_SCANNED_TRIPS} planned trips to choose from: add `from`")
+            advice = "add `from`, with a day before the earliest of your trips was planned"
+            raise Problem("too_many", f"expected at most {MAX_SCANNED_TRIPS} trips to choose from: {advice}")
         if listed is None:
             continue
         if read := gateway.unreadable.map({listed.key: listed}, selected):
@@ -156,7 +157,7 @@ async def get_certificates(
                 trip.files.append(name)
                 yield name, data
         missing = [f"{trip.mrn}: {trip.problem}\n" for trip in trips if trip.problem]
-        missing += (f"{mrn}: {_SET_ASIDE}\n" for mrn in unreadable)
+        missing += (f"{mrn}: {_SET_ASIDE}, so it may not match your filters\n" for mrn in unreadable)
         if missing:
             yield "missing.txt", "".join(missing).encode()
         if corridor is not None:

@@ -5,6 +5,7 @@ import zipfile
 
 import pytest
 
+from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.journey.file import encode_journey
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
@@ -97,16 +98,19 @@ def test_an_archive_is_referred_to_the_audit(verify, tmp_path):
 @pytest.mark.parametrize(
     ("members", "status", "printed"),
     [
-        ({"b.crossing": "yes", "index.csv": b"MRN"}, 0, "b.crossing: crossing"),
-        ({"b.crossing": "no"}, 1, "b.crossing: is not shown to be in order"),
+        ({"index.csv": b"MRN"}, 0, ".crossing: crossing"),
+        ({"no/{no}.crossing": "no"}, 1, ".crossing: is not shown to be in order"),
+        ({"26KZ1.crossing": "yes"}, 1, "expected the certificate of 26KZ1"),
         ({"missing.txt": b"26KZ1: no validator answers"}, 1, "26KZ1: no validator answers"),
         ({"invoice.txt": b"1"}, 1, "invoice.txt: unknown"),
     ],
 )
 def test_a_zip_file_is_as_good_as_its_worst_file(verify, tmp_path, members, status, printed):
+    mrns = {answer: parse_certificate((tmp_path / answer).read_bytes()).mrn for answer in ("yes", "no")}
     with zipfile.ZipFile(tmp_path / "month.zip", "w") as packed:
-        for name, content in ({"a.crossing": "yes"} | members).items():
-            packed.writestr(name, (tmp_path / content).read_bytes() if isinstance(content, str) else content)
+        for name, content in ({"{yes}.crossing": "yes"} | members).items():
+            data = (tmp_path / content).read_bytes() if isinstance(content, str) else content
+            packed.writestr(name.format(**mrns), data)
 
     result = verify("month.zip")
 
