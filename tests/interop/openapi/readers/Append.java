@@ -16,6 +16,6 @@ public class Append {
     new StatementsApi(client).submitStatements(new File(arguments[1]), "final", null);
     var certificate = new FormatsApi(client).getCertificate(arguments[0], null, null, null, null);
     Files.copy(certificate.toPath(), Path.of(arguments[2]));
-    System.out.println(new RecordsApi(client).getMovement(arguments[0]).getRecord().getMrn());
+    System.out.println(new RecordsApi(client).getMovement(arguments[0], null).getRecord().getMrn());
   }
 }
