@@ -17,6 +17,8 @@ function json(value) {
 
 function quoted(text) {
   return JSON.stringify(text)
-    .replace(/[\p{Cc}\p{Cf}\p{Cs}\u115f\u1160\u2800\u3164\uffa0]|(?! )\p{Z}/gu, (each) => each.split("").map(escapeUnit).join(""))
+    .replace(/[\p{Cc}\p{Cf}\p{Cs}\u115f\u1160\u2800\u3164\uffa0]|(?! )\p{Z}/gu, (each) =>
+      each.split("").map(escapeUnit).join(""),
+    )
     .replace(/ {2}/g, " \\u0020");
 }

@@ -67,7 +67,9 @@ def test_the_payload_of_an_unproven_statement_is_not_printed(out):
     assert "tarpaulin" not in verified.output
 
 
-@pytest.mark.parametrize("gap", ["\n", "\r", "\x1b[1G", "\x85", "\u2028", "\u202e", " " * 80, "\u3000" * 40, "\u2800" * 80, '"\n'])
+@pytest.mark.parametrize(
+    "gap", ["\n", "\r", "\x1b[1G", "\x85", "\u2028", "\u202e", " " * 80, "\u3000" * 40, "\u2800" * 80, '"\n']
+)
 def test_a_payload_cannot_forge_a_line(gap):
     payload = {f"note{gap}": [f"fine{gap}In order: Yes"]}
 
