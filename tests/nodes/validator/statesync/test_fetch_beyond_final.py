@@ -13,7 +13,7 @@ import pytest
 
 from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import Untrue
-from comity._ledger.store.interface import Batch, StoreUnavailable
+from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.indexes.block_indexes import open_without_lists
@@ -156,16 +156,16 @@ async def test_a_peer_that_forges_the_log_tail_does_not_block_catching_up(
 
 
 def test_an_interrupted_re_execution_frees_its_disk_space(world: ToyChain, tmp_path: Path) -> None:
-    class Full(LevelDBStore):
-        def write(self, batch: Batch, sync: bool = True) -> None:
-            raise StoreUnavailable("the disk is full")
+    class Failing(LevelDBStore):
+        def get(self, key: bytes) -> bytes | None:
+            raise StoreUnavailable("the disk has failed")
 
     opened: list[Path] = []
 
-    def open_staging(path: Path) -> Full:
+    def open_staging(path: Path) -> Failing:
         opened.append(path)
         path.parent.mkdir(exist_ok=True)
-        return Full(path)
+        return Failing(path)
 
     snapshots: Any = SimpleNamespace(
         _environment=SimpleNamespace(
