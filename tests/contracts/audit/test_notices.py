@@ -94,9 +94,9 @@ def test_a_dismissal_and_its_second_answer_are_listed_once_each(post, seen):
     post.answer(KZ, mrn, "misread")
     post.do("note", KZ, mrn, {"kind": "remark", "note": "seen"})
     post.do("answer", colleague(post), mrn, {"findings": [1], "verdict": "misread", **WHY})
-    assert kinds(seen) == ["misread", "second_answer"]
-    assert seen[0].about == ""
-    assert seen[0].goods_g == grams(-10)
+    assert kinds(seen) == ["dismissed", "misread", "second_answer"]  # the first is among the manual masses
+    assert seen[1].about == ""
+    assert seen[1].goods_g == grams(-10)
 
 
 def test_a_confirmed_finding_is_no_correction(post, seen):
