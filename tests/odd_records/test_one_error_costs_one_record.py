@@ -245,7 +245,7 @@ def request_to_plan(post):
         "trip.request",
         STEPPE,
         ucr,
-        {"departure": "kz-kgd", "vehicle": f"KZ/{post.height:03}ABC18", "declarations": [ucr]},
+        {"departure": "kz-kgd", "manned": True, "vehicle": f"KZ/{post.height:03}ABC18", "declarations": [ucr]},
     )
     return f"trip/{ucr}"
 
