@@ -11,8 +11,8 @@ import org.openapitools.client.api.StatementsApi;
 public class Append {
   public static void main(String[] arguments) throws Exception {
     var client = new ApiClient();
-    client.updateBaseUri(System.getenv("GATEWAY"));
-    client.setRequestInterceptor(request -> request.header("Authorization", "Bearer " + System.getenv("TOKEN")));
+    client.setBasePath(System.getenv("GATEWAY"));
+    client.setBearerToken(System.getenv("TOKEN"));
     new StatementsApi(client).submitStatements(new File(arguments[1]), "final", null);
     var certificate = new FormatsApi(client).getCertificate(arguments[0], null, null, null, null);
     Files.copy(certificate.toPath(), Path.of(arguments[2]));
