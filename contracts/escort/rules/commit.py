@@ -23,7 +23,7 @@ from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.equipment_history import record_equipment_history
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.lanes import update_clearances
-from comity._contracts.escort.rules.objections import record_late_findings, record_returned_goods, store_open_objections
+from comity._contracts.escort.rules.objections import record_returned_goods, store_open_objections
 from comity._contracts.escort.rules.passed_stops import judge_passed_stops
 from comity._contracts.escort.rules.quantities import agrees
 from comity._contracts.escort.rules.room import trim_lists
@@ -96,7 +96,6 @@ def commit(draft: MovementDraft) -> Movement:
         forget_dropped_lots(draft)
     if rules.records_objections:
         record_returned_goods(draft)
-        record_late_findings(draft)
     if rules.refusals_stay_with_goods:
         follow_goods(draft)
     if rules.records_objections:

@@ -33,37 +33,31 @@ from comity._contracts.official_documents.write_offs import movement_documents, 
 
 # These say nothing against the goods. `checked` says expressly that there is no objection.
 _TECHNICAL_REASONS = ("vehicle_fault", "equipment_fault", "outage", "data_error", "checked")
+# These explain a lower mass without anybody having taken goods off.
+_SHORTAGE_REASONS = ("natural_change", "quantity_differs")
 _AWAITED_SAMPLE = ("laboratory", "pending")
 
 
 def record_returned_goods(draft: MovementDraft) -> None:
-    """Record an objection for each export whose goods the statement turns away or sends home."""
-    # Plans change every day, and the importing side has not seen a truck that never started.
-    if draft.before.phase == PLANNED:
-        return
+    """Record an objection for each export whose goods stay at home while something speaks against them.
+
+    The goods may stay behind before the bad news comes, or after it.
+    """
+    news = _bad_news(draft.timeline)
+    is_for_health = "health" in draft.reason_codes
     reason_code = next((each for each in draft.reason_codes if each not in _TECHNICAL_REASONS), None)
-    if reason_code is None and not _bad_news(draft.timeline):
-        return
-    steps = {what for what, _ in draft.new_steps}
-    kind = objections.TURNED_AWAY if StepKind.HANDOVER_REFUSED in steps else objections.SENT_HOME
-    # An incident or a ruling that aborts a trip says that its goods are destroyed or lost.
-    is_aborted_at_home = StepKind.ABORTED in steps and not draft.has_crossed and draft.event not in ("incident", "rule")
-    if is_aborted_at_home or not steps.isdisjoint((StepKind.HANDOVER_REFUSED, StepKind.SENT_BACK, StepKind.RETURNED)):
-        ucrs = {lot.ucr for lot in (*draft.before.lots, *draft.timeline.lots) if lot.place == ABOARD}
-    else:
-        ucrs = _left_at_home(draft)
+    ucrs: set[str] = set()
+    # Plans change every day, and the importing side has not seen a truck that never started.
+    if draft.before.phase != PLANNED and (news or reason_code is not None):
+        # An officer who takes goods off may state only the new mass, which books them as lost.
+        is_taking_off = draft.event == "amend" and reason_code not in _SHORTAGE_REASONS
+        ucrs = _left_by_statement(draft, counts_losses=bool(news) or is_for_health or is_taking_off)
+    if is_for_health or not news <= _bad_news(draft.before):
+        ucrs |= _left_earlier(draft)
+    is_turned_away = any(what == StepKind.HANDOVER_REFUSED for what, _ in draft.new_steps)
+    kind = objections.TURNED_AWAY if is_turned_away else objections.SENT_HOME
     for ucr in sorted(ucrs):
         objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code or "")
-
-
-def record_late_findings(draft: MovementDraft) -> None:
-    """Record an objection if bad news comes about a trip that has already left goods at home."""
-    if _bad_news(draft.timeline) <= _bad_news(draft.before):
-        return
-    returned_g = _removed_at_home_g(draft.before, RETURNED)
-    for ucr in (lot.ucr for lot in draft.timeline.lots):
-        if returned_g[ucr] or draft.plan.mrn in given_up_trips(draft.working, ucr):
-            objections.record_objection(draft.working, ucr, objections.SENT_HOME, draft.plan.mrn)
 
 
 def _bad_news(timeline: Timeline) -> set[bytes | int]:
@@ -73,7 +67,12 @@ def _bad_news(timeline: Timeline) -> set[bytes | int]:
         for each in timeline.notes
         if (each.result == "findings" and each.status != RETRACTED) or (each.kind, each.status) == _AWAITED_SAMPLE
     )
-    reports = (each.number for each in timeline.findings if is_report(each) and each.verdict != MISREAD)
+    on_one_officers_word = timeline.supplement.additions.awaiting_second
+    reports = (
+        each.number
+        for each in timeline.findings
+        if is_report(each) and (each.verdict != MISREAD or each.number in on_one_officers_word)
+    )
     return {*notes, *reports}
 
 
@@ -85,16 +84,27 @@ def _removed_at_home_g(timeline: Timeline, fate: str) -> Counter[str]:
     return masses_g
 
 
-def _left_at_home(draft: MovementDraft) -> set[str]:
-    """Return the exports of which goods are taken off, while the truck goes on."""
+def _left_by_statement(draft: MovementDraft, *, counts_losses: bool) -> set[str]:
+    """Return the exports whose goods the statement turns away, sends home or takes off."""
     before, timeline = draft.before, draft.timeline
+    steps = {what for what, _ in draft.new_steps}
+    # An incident or a ruling that aborts a trip says that its goods are destroyed or lost.
+    is_aborted_at_home = StepKind.ABORTED in steps and not draft.has_crossed and draft.event not in ("incident", "rule")
+    if is_aborted_at_home or not steps.isdisjoint((StepKind.HANDOVER_REFUSED, StepKind.SENT_BACK, StepKind.RETURNED)):
+        return {lot.ucr for lot in (*before.lots, *timeline.lots) if lot.place == ABOARD}
     if timeline.lots is before.lots and timeline.supplement is before.supplement:
         return set()
     left = {lot.ucr for lot in timeline.lots if lot.place == TAKEN_OFF}
-    # An officer may state only the new mass, which books the goods as lost.
-    for fate in (RETURNED, LOST) if "health" in draft.reason_codes else (RETURNED,):
+    for fate in (RETURNED, LOST) if counts_losses else (RETURNED,):
         left.update(_removed_at_home_g(timeline, fate) - _removed_at_home_g(before, fate))
     return left & {lot.ucr for lot in before.lots if lot.place == ABOARD}
+
+
+def _left_earlier(draft: MovementDraft) -> set[str]:
+    """Return the exports of which the trip had already left goods at home, however those were booked."""
+    left_g = _removed_at_home_g(draft.before, RETURNED) + _removed_at_home_g(draft.before, LOST)
+    ucrs = (lot.ucr for lot in draft.timeline.lots)
+    return {ucr for ucr in ucrs if left_g[ucr] or draft.plan.mrn in given_up_trips(draft.working, ucr)}
 
 
 def store_open_objections(draft: MovementDraft) -> None:

@@ -252,31 +252,69 @@ def part_of(ucr):
     return {"removed": [{"ucr": ucr, "mass_g": 10 * T, "fate": "returned"}], "mass_g": 35 * T}
 
 
+def dismiss_a_lanes_report(post, mrn):
+    post.do("read", GATE, mrn, {"found": ["live beetles"]})
+    post.answer(KZ, mrn, "misread")
+
+
+def confirm_a_shortage(post, _, mrn):
+    post.do("read", GATE, mrn, {"mass_g": 35 * T})
+    post.answer(KZ, mrn)
+
+
 BAD_NEWS = {
-    "findings": ("note", CN, {"kind": "laboratory", "result": "findings"}),
-    "sample": ("note", CN, {"kind": "laboratory", "pending": True}),
-    "report": ("read", KZ, {"found": ["live beetles"]}),
+    "findings": lambda post, mrn: post.do("note", CN, mrn, {"kind": "laboratory", "result": "findings"}),
+    "sample": lambda post, mrn: post.do("note", CN, mrn, {"kind": "laboratory", "pending": True}),
+    "report": lambda post, mrn: post.do("read", KZ, mrn, {"found": ["live beetles"]}),
+    "report that one officer dismisses": dismiss_a_lanes_report,
+}
+WAYS_TO_STAY_AT_HOME = {
+    "the truck": lambda post, _, mrn: post.do("end", KZ, mrn, {"result": "returned", **BREAKDOWN}),
+    "a part": lambda post, ucr, mrn: post.do("amend", KZ, mrn, part_of(ucr) | BREAKDOWN),
+    "a lower mass": lambda post, _, mrn: post.do("amend", KZ, mrn, {"mass_g": 35 * T, **BREAKDOWN}),
+    "a shortage": confirm_a_shortage,
 }
 
 
 @pytest.mark.parametrize("order", [1, -1], ids=["before the return", "after it"])
 @pytest.mark.parametrize("news", BAD_NEWS)
-@pytest.mark.parametrize("is_whole", [True, False], ids=["the truck", "a part"])
-def test_a_technical_reason_does_not_hide_findings(order, news, is_whole):
+@pytest.mark.parametrize("way", WAYS_TO_STAY_AT_HOME)
+def test_a_technical_reason_does_not_hide_findings(order, news, way):
     post = MemoryPost()
     ucr = post.declare(90)
     mrn = post.trip(ucr, "at_border")
-    going_home = (
-        ("end", KZ, {"result": "returned", **BREAKDOWN}) if is_whole else ("amend", KZ, part_of(ucr) | BREAKDOWN)
-    )
+    steps = [lambda: BAD_NEWS[news](post, mrn), lambda: WAYS_TO_STAY_AT_HOME[way](post, ucr, mrn)]
 
-    for event, who, payload in [BAD_NEWS[news], going_home][::order]:
-        post.do(event, who, mrn, payload)
+    for step in steps[::order]:
+        step()
 
     assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
 
 
-def test_a_dismissed_report_leaves_a_breakdown_technical():
+@pytest.mark.parametrize("way", WAYS_TO_STAY_AT_HOME)
+def test_goods_that_stay_at_home_for_a_technical_reason_alone_are_no_objection(way):
+    post = MemoryPost()
+    ucr = post.declare(90)
+
+    WAYS_TO_STAY_AT_HOME[way](post, ucr, post.trip(ucr, "at_border"))
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "yes"
+
+
+@pytest.mark.parametrize("names_the_part", [True, False])
+def test_findings_count_again_after_the_objections_were_closed(names_the_part):
+    post = MemoryPost()
+    ucr = post.declare(90)
+    mrn = post.trip(ucr, "at_border")
+    post.do("amend", KZ, mrn, (part_of(ucr) if names_the_part else {"mass_g": 35 * T}) | HEALTH)
+    post.do(FREE, CN, ucr, {"objections": 1, "close": True})
+
+    BAD_NEWS["findings"](post, mrn)
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
+
+
+def test_a_report_that_its_signer_takes_back_leaves_a_breakdown_technical():
     post = MemoryPost()
     ucr = post.declare(90)
     mrn = post.trip(ucr, "at_border")
@@ -288,25 +326,32 @@ def test_a_dismissed_report_leaves_a_breakdown_technical():
     assert verdict(post, post.trip(ucr, "discharged")) == "yes"
 
 
-def test_goods_that_were_first_weighed_as_lost_count_once_they_are_sent_home():
+@pytest.mark.parametrize("names_the_part", [True, False])
+def test_goods_that_were_first_weighed_as_lost_count_once_they_are_sent_home(names_the_part):
     post = MemoryPost()
     ucr = post.declare(90)
     mrn = post.trip(ucr, "at_border")
-    post.do("read", GATE, mrn, {"mass_g": 35 * T})
-    post.answer(KZ, mrn)
+    confirm_a_shortage(post, ucr, mrn)
 
-    post.do("amend", KZ, mrn, part_of(ucr) | HEALTH)
+    post.do("amend", KZ, mrn, (part_of(ucr) if names_the_part else {"mass_g": 35 * T}) | HEALTH)
 
     assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
 
 
-@pytest.mark.parametrize(("reason_code", "expected"), [("health", "not_yet"), ("natural_change", "yes")])
-def test_a_lower_mass_counts_as_goods_left_behind_only_for_health(reason_code, expected):
+@pytest.mark.parametrize(
+    ("reason", "expected"),
+    [
+        (HEALTH, "not_yet"),
+        ({"reason": "infested bags taken off"}, "not_yet"),
+        ({"reason_code": "natural_change"}, "yes"),
+    ],
+)
+def test_a_lower_mass_counts_as_goods_left_behind_unless_they_have_shrunk(reason, expected):
     post = MemoryPost()
     ucr = post.declare(90)
     mrn = post.trip(ucr, "at_border")
 
-    post.do("amend", KZ, mrn, {"mass_g": 35 * T, "reason_code": reason_code})
+    post.do("amend", KZ, mrn, {"mass_g": 35 * T, **reason})
 
     assert verdict(post, post.trip(ucr, "discharged")) == expected
 
