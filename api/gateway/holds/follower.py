@@ -144,6 +144,12 @@ def _places_hold(statement: Statement) -> bool:
     return statement.kind == "escort.incident" and statement.payload.get("code") == CUSTOMS_HOLD
 
 
+def _has_unheld_load(index: HoldIndex, trip: Movement) -> bool:
+    """Return whether a trip has used a held name, and a part of its load has no hold."""
+    holds = index.naming(names_since(trip, 0))
+    return any(not index.naming([name]) for hold in holds for name in names_to_spread(hold, trip))
+
+
 def _is_storage_error(error: Exception) -> bool:
     return isinstance(error, StorageUnavailable) or (isinstance(error, Problem) and error.code in _STORAGE_PROBLEMS)
 
@@ -232,13 +238,16 @@ class LedgerHolds:
         size = self._without_holds.stop if stored.size in self._without_holds else stored.size
         while size < log_size:
             reply = await self._pool.committed_entries(size, PAGE_MAX_ENTRIES, log_size)
-            for entry in _statements_on_trips(reply.entries):
-                statement = entry.statement
-                if _places_hold(statement) and await self._is_own(statement):
+            entries = [*_statements_on_trips(reply.entries)]
+            trips = await self._trips((mrn for entry in entries for mrn in _mrns_in(entry.statement)), reply.next)
+            for entry in entries:
+                if _places_hold(entry.statement) and await self._is_own(entry.statement):
                     return False
-                if statement.kind in _RELEASING_KINDS:
-                    for trip in (await self._trips(_mrns_in(statement), entry.index + 1)).values():
-                        await self._hold_for_alarm(statement, trip, entry.block_time_ms)  # raises if one is due
+                for trip in filter(None, map(trips.get, _mrns_in(entry.statement))):
+                    await self._hold_for_alarm(entry.statement, trip, entry.block_time_ms)  # raises if one is due
+            index = await self._holds.known()
+            for trip in (each for each in trips.values() if _has_unheld_load(index, each)):
+                await self._spread(index, trip)  # raises likewise
             size = reply.next
             self._without_holds = range(stored.size, size)
         return True
@@ -289,8 +298,12 @@ class LedgerHolds:
             if not (note.sha256 and note.authority == self._authority and is_recalling(note, trip.plan.mrn)):
                 continue
             facts = {"id": note.sha256.hex(), "reason": "", "signer": ""}
-            with suppress(Problem):  # the hold must not depend on an old statement, which a validator may lack
+            try:
                 facts = (await find_recall(self._pool, note.sha256)).facts
+            except Problem as problem:
+                # The hold must not depend on an old statement, which a validator may lack.
+                if problem.code != "not_found" and not lacks_old_entries(problem.detail):
+                    raise
             crossing = recalled_row(trip, note.sha256, self._authority, facts["signer"])
             if crossing is not None and crossing["state"] != "cleared":
                 hold = recall_hold(facts, trip, note.by, note.recorded_ms / 1000)

@@ -151,6 +151,7 @@ def _review_resuming(mrn: str, holds: Sequence[review.Row], payload: dict[str, A
     if kept := [hold for hold in holds if hold not in lifted]:
         is_recalled = any(hold.get("recall") for hold in kept)
         advice = f"to lift that too, {'settle its crossing and ' if is_recalled else ''}run this command again"
+        advice += ", in a script with --lift-alarm" if any(hold["kind"] == "alarm" for hold in kept) else ""
         staying = review.placements_text({"holds": kept})
         click.echo(printable_line(f"warning: this hold stays: {staying}; {advice}"), err=True)
     lifting = review.placements_text({"holds": lifted})

@@ -149,6 +149,19 @@ def test_no_pass_is_issued_while_a_signed_hold_cannot_be_stored(post, method, is
 
 
 @pytest.mark.parametrize("method", ["put", "_transaction"], ids=["read-only", "down"])
+def test_no_pass_is_issued_while_a_hold_cannot_spread_to_a_new_trailer(post, method):
+    post.gateway.lane_board.holds.place("ab" * 8, ["KZ/77TRL18"], KZ)
+    post.request_pass(trip(post.border, "started", vehicle=BEHIND, trailer=None), CARRIER)
+    post.border.now_ms += 5000
+    mrn = trip(post.border, "started", vehicle="KZ/555AAA18", trailer="KZ/77TRL18")
+    post.border.do("amend", KZ, mrn, {"trailer": "KZ/88TRL18", **WHY})
+
+    with failing(method):
+        assert problem(post.request_pass(mrn, CARRIER)) == (503, "holds_not_current")
+    assert problem(post.request_pass(mrn, CARRIER)) == (409, "may_not_pass")
+
+
+@pytest.mark.parametrize("method", ["put", "_transaction"], ids=["read-only", "down"])
 def test_new_trips_get_their_passes_while_the_storage_fails(post, method):
     post.request_pass(trip(post.border, "started", vehicle=BEHIND, trailer=None), CARRIER)
     mrn = trip(post.border, "started")
