@@ -13,6 +13,7 @@ from comity._api.documents.formats.questions import Interpretation
 from comity._api.documents.formats.tabular import vocabulary as words
 from comity._api.documents.formats.tabular.grid import Kind, column_letters, column_number
 from comity._api.documents.formats.tabular.headings import MAX_COLUMNS, Table
+from comity._api.documents.formats.tabular.layout import Role
 from comity._api.documents.formats.tabular.mapping import MASSES, NOT_READ, SUMMED, lookup_key
 from comity._api.documents.formats.tabular.numbers import decimal_mark, is_placeholder, split_number
 from comity._api.documents.formats.tabular.units import Names
@@ -51,6 +52,12 @@ def propose_by_content(table: Table) -> None:
     table.doubt(Message("sheet.unknown_headings"), table.place())
 
 
+def _is_stated_item(table: Table, row: int, label: str) -> bool:
+    """Return whether the user has said that a row has goods, now or for an earlier file of this supplier."""
+    role = table.stated_role(row, label) or table.mapping.saved.get(f"rows.{lookup_key(label)}")
+    return role in (Role.ITEM, Role.SAME_GOODS)
+
+
 class ColumnProposer:
     def __init__(self, table: Table, names: Names) -> None:
         self._table = table
@@ -63,6 +70,7 @@ class ColumnProposer:
             for row in table.body
             for cell in table.sheet.rows[row].values()
             if words.mentions_total(cell.text) and (row != table.body[0] or words.is_total_phrase(cell.text))
+            if not _is_stated_item(table, row, cell.text)
         }
         self._proposals: dict[int, words.Proposal] = {}  # of the columns that are still undecided
         self._stated: set[str] = set(table.mapping.columns)

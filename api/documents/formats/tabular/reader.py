@@ -51,7 +51,8 @@ These stop the import even if the layout is confirmed, and the report offers the
 - `#REF!` or a formula without a saved result, if an item needs it. Formulas are never evaluated.
 
 A column `Gross weight (kg)` may mean the whole line, or one package. Comity asks which, unless its heading or a total
-row decides. A net mass needs no question if it is over half of the line's gross mass, in the same unit.
+row decides. A net mass needs no question if it is over half of the line's gross mass, in the same unit. If a sheet
+has only a quantity, and no count of packages, that column is taken for the whole line.
 
 Comity does not read a note in an unknown language, or a colour that marks goods as not shipped.
 

@@ -153,6 +153,13 @@ def test_a_total_does_not_confirm_the_mass_of_an_item_below_it():
     assert problem.message.startswith("expected a gross mass")
 
 
+@pytest.mark.parametrize("answer", ["rows.#3", "rows.Total Quartz oil"])
+def test_goods_whose_name_begins_like_a_total_are_asked_about_like_any_other(answer):
+    sheet = b"Goods;Packages;G.W. (kg)\nPump;1;200\nTotal Quartz oil;40;20"
+
+    assert doubts_of(imported(sheet, {answer: "item"}))
+
+
 def test_all_doubts_come_in_one_confirmation():
     text = "Goods;Qty;Amount, USD;Total, USD;G.W.;Menge\nTea;2;10;11;5;7\nRice;1;3;4;6;9\nGesamt;3;13;15;11;16"
     assert {each.path for each in doubts_of(imported(text.encode()))} == {"C1", "F1", "A4"}
