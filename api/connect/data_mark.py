@@ -18,7 +18,7 @@ from pathlib import Path
 
 from comity._api.connect.config import ConnectorConfig, Folder, Output
 from comity._api.connect.outputs.outbox import Outbox
-from comity._api.connect.outputs.verdicts import forget_sent_verdicts, verdict_position
+from comity._api.connect.outputs.verdicts import VerdictScope, forget_sent_verdicts, verdict_position
 from comity._api.connect.store import Store
 from comity._contracts.queries.endings import VERDICT
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
@@ -33,7 +33,8 @@ _log = logging.getLogger("comity.api.connect._data_mark")
 class _Mark:
     """`progress` only grows. `resume` has, for each output, the entry before which it had delivered everything.
 
-    `folders` has the settings under which each folder got its files, if they have never changed.
+    `folders` has the settings under which each folder got its files, if they have never changed. `verdicts` has, for
+    each output, the scope of its last check of verdicts.
     """
 
     owner: str
@@ -41,6 +42,7 @@ class _Mark:
     progress: int
     resume: dict[str, int]
     folders: dict[str, str]
+    verdicts: dict[str, VerdictScope]
 
 
 def _folder_settings(output: Output) -> str:
@@ -69,18 +71,22 @@ class DataMark:
         try:
             found = json.loads(self.path.read_bytes())
             resume = {name: int(index) for name, index in found["resume"].items()}
-            return _Mark(found["owner"], found["instance"], int(found["progress"]), resume, dict(found["folders"]))
+            verdicts = {name: VerdictScope(*scope) for name, scope in found.get("verdicts", {}).items()}
+            progress, folders = int(found["progress"]), dict(found["folders"])
+            return _Mark(found["owner"], found["instance"], progress, resume, folders, verdicts)
         except OSError, ValueError, TypeError, KeyError, AttributeError:
             return None
 
     def _present(self) -> _Mark:
-        store, resume, folders = self._store, {}, {}
+        store, resume, folders, verdicts = self._store, {}, {}, {}
         with store.snapshot():
             position = store.meta("position", 0)
             for output in self._config.outputs:
                 outbox = Outbox(store, output.name)
                 if settings := store.meta(f"settings/{output.name}"):
                     folders[output.name] = settings
+                if scope := VerdictScope.load(store, output.name):
+                    verdicts[output.name] = scope
                 if (first := store.meta(f"first/{output.name}")) is not None:
                     read = position if VERDICT not in output.kinds else verdict_position(store, output.name)
                     reached = max(min(outbox.oldest_index(position), read), outbox.delivered_before)
@@ -90,7 +96,7 @@ class DataMark:
                     resume[output.name] = earlier
             settled = store.value("SELECT total(value) FROM meta WHERE name LIKE 'done/%' OR name LIKE 'dead/%'")
             owner = f"{store.meta('participant')} {store.meta('ledger')}"
-            return _Mark(owner, store.meta("instance", ""), position + int(settled), resume, folders)
+            return _Mark(owner, store.meta("instance", ""), position + int(settled), resume, folders, verdicts)
 
     def _dead_indexes(self, output: Output) -> Iterator[int]:
         for path in (self._config.dead_letters / output.name).glob("[0-9]*"):
@@ -137,6 +143,8 @@ class DataMark:
         name, index = output.name, found.resume[output.name]
         if self._store.meta(f"first/{name}") is None:
             self._store.set_meta(f"resume/{name}", index)
+            if name in found.verdicts:
+                found.verdicts[name].save(self._store, name)
         description = f"; out.{name} had delivered everything before entry {index}"
         if found.folders.get(name) != self._store.meta(f"settings/{name}"):
             return description

@@ -108,7 +108,7 @@ def start_outputs(session: Session, store: Store, progress: Progress) -> None:
     names = {f"first/{output.name}" for output in session.config.outputs}
     for (name,) in store.rows("SELECT name FROM meta WHERE name LIKE 'first/%'"):
         if name not in names:  # if it is configured again, it must catch up
-            store.run("DELETE FROM meta WHERE name = ?", name)
+            store.run("DELETE FROM meta WHERE name IN (?, ?)", name, name.replace("first/", "verdicts/scope/", 1))
     for output in session.config.outputs:
         if store.meta(f"first/{output.name}") is None:
             first = output.first

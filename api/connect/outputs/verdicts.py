@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from typing import NamedTuple
 
 from comity._api.client.responses import StreamedTripEvent, member
 from comity._api.connect.config import Output
@@ -32,6 +33,24 @@ _FIRST_ORDINAL = 5_000
 _UNKNOWN = ""
 # The size of the log when a loss of data was noticed.
 _LOST_BEFORE, _UNKNOWN_SIZE = "verdicts/lost_before", 2**62
+
+
+class VerdictScope(NamedTuple):
+    """The entry from which an output's receiver has got certificates, and the release that last judged those trips.
+
+    It outlasts a loss of the data folder, after which the output's other events may begin at a later entry.
+    """
+
+    first: int
+    release: str
+
+    @classmethod
+    def load(cls, store: Store, output: str) -> VerdictScope | None:
+        stored = store.meta(f"verdicts/scope/{output}")
+        return None if stored is None else cls(*json.loads(stored))
+
+    def save(self, store: Store, output: str) -> None:
+        store.set_meta(f"verdicts/scope/{output}", json.dumps(self))
 
 
 def verdict_position(store: Store, output: str) -> int:
@@ -95,11 +114,15 @@ class VerdictFollower:
         self._is_stopping = is_stopping
         self._outbox = Outbox(store, output.name)
         self._sent = SentVerdicts(store, output.name)
-        if store.meta(f"verdicts/release/{output.name}") != current_release():
+        scope = VerdictScope.load(store, output.name)
+        if scope is None or scope.release != current_release():
+            # After a loss of data, the log's follower is behind the files that a folder already has.
+            newest = max(store.meta("position", 0), self._outbox.delivered_before) - 1
             with store.transaction():
-                store.set_meta(f"verdicts/release/{output.name}", current_release())
                 store.set_meta(f"verdicts/position/{output.name}", 0)
-                store.set_meta(f"verdicts/checked_again_at/{output.name}", store.meta("position", 0) - 1)
+                store.set_meta(f"verdicts/checked_again_at/{output.name}", newest)
+                if scope is not None:
+                    scope._replace(release=current_release()).save(store, output.name)
 
     def close(self) -> None:
         """Nothing stays open."""
@@ -112,7 +135,11 @@ class VerdictFollower:
             return False
         if store.meta(_LOST_BEFORE) == _UNKNOWN_SIZE:
             store.set_meta(_LOST_BEFORE, self._ledger.checkpoint().size)
-        position = max(first, verdict_position(store, name))
+        scope = VerdictScope.load(store, name)
+        if scope is None or first < scope.first:
+            scope = VerdictScope(first, current_release())
+            scope.save(store, name)
+        position = max(scope.first, verdict_position(store, name))
         if position >= until:
             return False
         has_queued = False
@@ -130,7 +157,8 @@ class VerdictFollower:
         counter = f"verdicts/count/{name}/{streamed.mrn}"
         count = store.meta(counter, 0)
         # What a check after an upgrade finds is newer than every file so far, whichever entry has caused it.
-        index = max(streamed.index, store.meta(f"verdicts/checked_again_at/{name}"))
+        checked_again_at = store.meta(f"verdicts/checked_again_at/{name}", -1)
+        index = max(streamed.index, checked_again_at)
         in_order, state = member(streamed.document, "in_order", str), member(streamed.document, "state", str)
         time_ms = member(streamed.document, "block_time_ms", int)
         cause = f"{index} {count} {store.meta(_LOST_BEFORE, 0)} {in_order}"
@@ -140,4 +168,5 @@ class VerdictFollower:
         if not (may_be_news and is_wanted(self._output, event, "")):
             return False
         store.count(counter)
-        return self._outbox.put_new(event)
+        # A folder cannot have got what that check finds before a loss of data.
+        return self._outbox.put(event) if index == checked_again_at else self._outbox.put_new(event)

@@ -702,3 +702,21 @@ def test_a_changed_verdict_brings_one_new_certificate_and_an_upgrade_checks_agai
     monkeypatch.setattr("comity._api.connect.outputs.verdicts.current_release", lambda: "9.0.0")
     assert filed() == ["yes", "no", "no"]
     customs.command("reconcile")
+
+
+@pytest.mark.parametrize("runs_between", [True, False])
+def test_an_upgrade_checks_the_trips_from_before_a_loss_of_data(world, tmp_path, monkeypatch, runs_between):
+    customs = world.connector(tmp_path, CN_SYSTEM, '[out.files]\nfolder = "out"\nformat = "crossing"\nfrom = "now"\n')
+    customs.once()
+    world.trip(75 + runs_between, "unload", truck="kz/truck/t-002")
+    customs.once()
+    shutil.rmtree(tmp_path / "data")
+    shutil.rmtree(tmp_path / "store-ids")
+    if runs_between:
+        customs.once()
+    assert len(list((tmp_path / "out").glob("*.crossing"))) == 1
+
+    monkeypatch.setattr("comity._api.connect.outputs.verdicts.current_release", lambda: "8.0.0")
+    customs.once()
+
+    assert len(list((tmp_path / "out").glob("*.crossing"))) == 2
