@@ -29,11 +29,12 @@ from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, REQUIRE
 from comity._nodes.setup import certificate_evidence
 from comity._nodes.shell_commands import command
 
-# The last release that changed the lists, and the `VERSION` of `state_lists` that it brought. A test compares the two.
-LISTS_RELEASE = "0.13.0"
-LISTS_VERSION = 20
+# The last release that made validators rebuild an index, and the versions of the lists, the look-up index and the
+# Unicode tables that it brought. A test compares those with the present ones.
+INDEXES_RELEASE = "0.14.0"
+INDEX_VERSIONS = (20, 10, "16.0.0")
 # Measured on a new validator: see "Repair" in docs/contribute/benchmarks.md.
-_REBUILD_S_PER_ENTRY = 0.000183
+_REBUILD_S_PER_ENTRY = 0.000343
 # From this version on, an approved proposal gets its blocks even without traffic.
 _GOVERNANCE_WITH_IDLE_BLOCKS = 5
 # By parameter: the rule that it stands for, and what must be true before it is in force.
@@ -129,7 +130,7 @@ class UpgradePlan:
             each["name"]
             for each in members
             if each["party"] == self._own
-            and () < release_number(releases.get(each["name"], "")) < release_number(LISTS_RELEASE)
+            and () < release_number(releases.get(each["name"], "")) < release_number(INDEXES_RELEASE)
         ]
         self.warnings = [
             f"{each['cause']} ({each['subject']}). {each['remedy']}"
@@ -195,7 +196,7 @@ class UpgradePlan:
     def _completing(self) -> Iterator[Step]:
         if self.contracts:
             warning = "Upgrade your other gateways, auditors and connectors first: after this, nobody can go back."
-            yield from self._activating(*self._next_activation(), warning)
+            yield from self._activating(*self._next_activation(self.contracts, self.release), warning)
         yield from sorted([*self.missing_rules, *self.terminal_steps], key=lambda step: step.action == "wait")
         # An open proposal comes last, so that it cannot hold up the upgrade to this release.
         for each in self._governance["open"]:
@@ -211,10 +212,10 @@ class UpgradePlan:
             yield Step("none", "Only the settings above are left to review.")
         yield Step("none", "Nothing is left to do.")
 
-    def _next_activation(self) -> tuple[list[dict[str, Any]], str]:
+    def _next_activation(self, wanted: list[dict[str, Any]], target: str) -> tuple[list[dict[str, Any]], str]:
         """A proposal may raise a version only so far, so a very old ledger first gets an earlier release's versions."""
         past = sorted(PAST_RELEASES, key=release_number, reverse=True)
-        stages = [(self.contracts, self.release), *((self._changes_to(versions_of(each)), each) for each in past)]
+        stages = [(wanted, target), *((self._changes_to(versions_of(each)), each) for each in past)]
         for changes, release in stages:
             if changes and all(each["to"] - each["from"] <= MAX_VERSIONS_AHEAD for each in changes):
                 return changes, release
@@ -239,7 +240,7 @@ class UpgradePlan:
             return  # validators and gateways work on any ledger, and this release may be their repair
         previous = previous_release()
         reason = f"Install nothing before that: {self.release} needs the contract versions of {previous}."
-        yield from self._activating(self._changes_to(versions_of(previous)), previous, reason)
+        yield from self._activating(*self._next_activation(self._changes_to(versions_of(previous)), previous), reason)
 
     def _configuring(self) -> Iterator[Step]:
         for each in self._settings or ():

@@ -2,13 +2,14 @@
 
 Sums and search terms are not in the cosigned state, so nothing can prove them to a reader. The index is therefore in
 the user's cache, not with the archive: an archive may be read-only, and may come from the party that is being audited.
-It opens only with a secret that depends on the user and on `CONTENT_VERSION`.
+It opens only with a secret that depends on the user, on `CONTENT_VERSION`, and on the Unicode tables that fold its
+search terms.
 
 ### The index
 
 The first `comity find`, `dwell`, `trade` or `traffic` executes the archive into an index in `~/.cache/comity`, and
-later ones read only new entries. The index is built anew if it is damaged or another user's, or if a release has
-changed what it holds. It contains ledger data, so delete it with the archive.
+later ones read only new entries. The index is built anew if it is damaged or another user's, or if a new release of
+Comity or Python has changed what it holds. It contains ledger data, so delete it with the archive.
 
 A `.checkpoint` file beside the index remembers how far the archive was read, also when the index is rebuilt or deleted.
 An archive that is shorter than that, or has another history, is refused with exit status 1. To read an older copy on
@@ -24,6 +25,7 @@ import hmac
 import os
 import secrets
 import sys
+import unicodedata
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from hashlib import sha256
@@ -193,7 +195,7 @@ class IndexedArchive:
         is_reported = False
         while self._path is not None:
             try:
-                secret = _secret(f"content {CONTENT_VERSION}")
+                secret = _secret(f"content {CONTENT_VERSION}, Unicode {unicodedata.unidata_version}")
                 self._path.parent.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
                 os.close(os.open(self._path, os.O_RDWR | os.O_CREAT, PRIVATE_FILE_MODE))
                 _migrate_last_read(self._path)

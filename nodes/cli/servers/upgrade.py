@@ -89,7 +89,7 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
         plan.nodes, key=lambda each: (each["party"] != status["authority"], each["party"], each["name"])
     ):
         click.echo(f"  {each['party']:<12} {each['name']:<22} {each['release'] or 'unknown'}")
-    click.echo(f"\nLists: {plan.describe_rebuild()}")
+    click.echo(f"\nIndexes: {plan.describe_rebuild()}")
     for warning in plan.warnings:
         click.echo(f"Warning: {warning}")
     for note in plan.notes:

@@ -37,6 +37,7 @@ movements with a recent statement, so they are less prepared for an outage.
 from __future__ import annotations
 
 import asyncio
+import unicodedata
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
@@ -390,8 +391,13 @@ def _named_files(statement: Statement) -> list[Mention]:
         return []
 
 
+def _full_version() -> list[int | str]:
+    """Search terms are folded with Python's Unicode tables, so an index that other tables made would miss some."""
+    return [VERSION, unicodedata.unidata_version]
+
+
 def _encode_at(covered: int) -> bytes:
-    return cbor.encode([VERSION, covered])
+    return cbor.encode([_full_version(), covered])
 
 
 def _decode_at(stored: bytes) -> int | None:
@@ -399,7 +405,7 @@ def _decode_at(stored: bytes) -> int | None:
         value = cbor.decode(stored, max_bytes=MAX_AT_BYTES)
     except Malformed:
         return None
-    if isinstance(value, list) and len(value) == 2 and value[0] == VERSION and isinstance(value[1], int):
+    if isinstance(value, list) and len(value) == 2 and value[0] == _full_version() and isinstance(value[1], int):
         return value[1]
     return None
 

@@ -1,14 +1,15 @@
 """Which contract versions may be activated, and which step the plan advises."""
 
 import itertools
+import unicodedata
 
 import pytest
 
 from comity._api.protocol.activation import activation_obstacles, missing_companions
 from comity._contracts.catalogue import CONTRACTS, default_versions
 from comity._contracts.release_history import PAST_RELEASES, current_release, first_release, release_number
-from comity._nodes.setup.upgrade_plan import LISTS_VERSION, SettingChange, UpgradePlan
-from comity._nodes.validator.indexes import state_lists
+from comity._nodes.setup.upgrade_plan import INDEX_VERSIONS, SettingChange, UpgradePlan
+from comity._nodes.validator.indexes import log_index, state_lists
 from tests.support.releases.history import CONTRACTS as RECORDED
 from tests.support.releases.history import RELEASES
 
@@ -142,6 +143,10 @@ def test_a_ledger_that_is_far_behind_is_activated_in_stages(in_force, proposed):
     assert next_step(contracts={"escort": in_force}).command.endswith(f"--contract escort={proposed}")
 
 
+def test_the_versions_of_the_previous_release_are_activated_in_stages_too():
+    assert next_step(contracts={"escort": 2}, a1=OLD).command.endswith("--contract escort=10")
+
+
 @pytest.mark.parametrize(("version", "is_explained"), [(4, True), (5, False)])
 def test_a_ledger_that_makes_no_blocks_by_itself_is_told_how_to_get_them(version, is_explained):
     approved = [{"id": "b/1", "changes": [UPGRADE], "effect_height": 9}]
@@ -174,9 +179,10 @@ def plan_of(release, **status):
     return plan_for(status_of({"a1": release}) | status, [member], governance)
 
 
-def test_the_plan_estimates_a_rebuild_of_the_lists():
-    assert LISTS_VERSION == state_lists.VERSION, "set LISTS_RELEASE to this release, and LISTS_VERSION"
-    assert "a1 will rebuild them in turn, for up to about 4 h" in plan_of("0.5.0", size=76_000_000).describe_rebuild()
+def test_the_plan_estimates_a_rebuild_of_the_indexes():
+    present = (state_lists.VERSION, log_index.VERSION, unicodedata.unidata_version)
+    assert present == INDEX_VERSIONS, "set INDEXES_RELEASE to this release, and INDEX_VERSIONS"
+    assert "a1 will rebuild them in turn, for up to about 7 h" in plan_of("0.13.0", size=76_000_000).describe_rebuild()
     assert "rebuilds none" in plan_of(NEW).describe_rebuild()
 
 

@@ -257,6 +257,14 @@ def test_a_release_builds_its_own_index_only_if_the_content_has_another_version(
     assert "building the index anew" in ask("trade").stderr
 
 
+def test_a_python_with_other_unicode_tables_builds_its_own_index(post, monkeypatch):
+    ask("trade")
+
+    monkeypatch.setattr("unicodedata.unidata_version", "14.0.0")
+
+    assert "building the index anew" in ask("trade").stderr
+
+
 @pytest.mark.parametrize("mishap", [other_history, longer_history])
 @pytest.mark.parametrize("cause", ["upgrade", "no database", "another user"])
 def test_the_last_checkpoint_outlasts_a_rebuild(folder, post, monkeypatch, mishap, cause):

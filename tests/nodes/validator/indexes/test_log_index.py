@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import unicodedata
 from collections.abc import Callable
 from typing import Any
 
@@ -394,3 +395,12 @@ async def test_a_running_validator_builds_its_index_between_blocks_and_then_exec
     assert slices > 5
     assert ledger.rows() == live
     task.cancel()
+
+
+def test_an_index_that_was_built_with_other_unicode_tables_is_rebuilt(monkeypatch: pytest.MonkeyPatch) -> None:
+    ledger = UnexecutedChain()
+    a_crossing(ledger)
+
+    monkeypatch.setattr(unicodedata, "unidata_version", "14.0.0")
+
+    assert ledger.reopened().index.covered == 0
