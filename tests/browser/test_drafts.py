@@ -18,6 +18,15 @@ IS_STORED = """async (name) => {
   return (await readAll("drafts")).some((draft) => draft[name]);
 }"""
 
+# The drafts' other transactions wait for this one, as they would for a slow disk.
+STALL_DISK = """async () => {
+  const { transact } = await import("./core/store.js");
+  globalThis.isStalled = true;
+  transact(["drafts"], "readwrite", function read(store) {
+    store.count().onsuccess = () => globalThis.isStalled && read(store);
+  });
+}"""
+
 
 def field(page, name):
     return page.locator(f"[name='content.{name}']")
@@ -109,3 +118,21 @@ def test_a_notice_names_the_entries_that_a_file_has_replaced(console, computers)
     drop(page, {"wheat.xml": XML})
 
     expect(page.locator(".replaced li")).to_have_text(["Consignee: Nur Bakery", "Documents: scan.pdf", "Goods"])
+
+
+def test_the_page_asks_before_it_closes_only_while_a_draft_is_not_stored_yet(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, FILES)
+    page.evaluate(STALL_DISK)
+    field(page, "consignee").press_sequentially("Yili ")
+    typed = field(page, "consignee").input_value()
+
+    with page.expect_event("dialog") as question:
+        page.evaluate("setTimeout(() => location.reload())")
+    question.value.dismiss()
+    page.evaluate("globalThis.isStalled = false")
+    expect(page.locator(".draft-note")).to_be_visible()
+    page.reload()
+
+    assert question.value.type == "beforeunload"
+    expect(field(page, "consignee")).to_have_value(typed)

@@ -3,6 +3,15 @@
 import { session } from "./session.js";
 import { read, readKeys, remove, write } from "./store.js";
 
+let unstoredChanges = 0;
+
+// A slow disk lags behind the typing, and the browser drops the writes that still wait when the page closes.
+addEventListener("beforeunload", (event) => {
+  if (unstoredChanges === 0) return;
+  event.preventDefault();
+  event.returnValue = "unsaved"; // Chromium before version 119 asks only if this is set.
+});
+
 /**
  * Open the signed-in person's draft. Its changes are applied in order.
  * @param {string} name `kind/subject`, which a part of the record may follow
@@ -13,10 +22,16 @@ export function openDraft(name) {
   // A failed write, such as of a photo on a removed memory card, blocks neither later changes nor signing.
   /** @param {() => Promise<unknown>} change */
   const enqueue = (change) => {
-    last = last.then(change).then(
-      () => true,
-      () => false,
-    );
+    unstoredChanges += 1;
+    last = last
+      .then(change)
+      .then(
+        () => true,
+        () => false,
+      )
+      .finally(() => {
+        unstoredChanges -= 1;
+      });
     return last;
   };
   return {
