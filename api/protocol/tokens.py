@@ -8,7 +8,7 @@ accepted, and the algorithm must be that of the enrolled key, whatever the token
 The audience is `<origin>#<authority>`: the log, and the authority whose gateways may accept the token. One side's
 gateway therefore cannot replay a token at the other side. Binding a token to TLS or to a URL would fail behind proxies.
 A token whose signer was given no authority names only the origin; a gateway accepts it as long as its operator
-allows it (`unbound_tokens`).
+allows it (`unbound_tokens`). A token whose audience ends in `/alerts` is valid only for `GET /v1/alerts`.
 
 The claim `genesis_sha256` (hex) binds a token to one ledger: a rehearsal may have the same origin, but never the same
 genesis record.
@@ -40,6 +40,7 @@ from comity._ledger.binding import check_genesis_sha256, parse_genesis_sha256
 TOKEN_MAX_BYTES = 2_048
 TOKEN_LIFETIME_MAX_S = 300
 CLOCK_LEEWAY_S = 10
+ALERTS_SUFFIX = "/alerts"
 TIME_MAX_S = 1 << 53
 JOSE_NAMES = {EDDSA: "EdDSA", ES256: "ES256"}
 # The accepted `alg` header values for each key algorithm.

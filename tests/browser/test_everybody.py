@@ -15,6 +15,11 @@ from tests.support.harnesses.demo_network import KZ
 PIN = "704913"
 
 # The last touch of the page was six minutes ago.
+READ_RECORD = """async (mrn) => {
+  const [{ get }, { recall }] = await Promise.all([import("./core/gateway.js"), import("./core/data.js")]);
+  const path = `v1/view/escort/${mrn}`;
+  return { refusal: await get(path).then(() => null, ({ code }) => code), isCached: Boolean(recall(path)) };
+}"""
 LEAVE_IDLE = """() => {
   const now = Date.now;
   Date.now = () => now() - 360_000;
@@ -106,6 +111,7 @@ def test_two_shifts_share_a_computer_and_each_signs_in_their_own_name(computers,
     waiting = int(re.match(r"\((\d+)\)", page.title())[1])
     corridor.sealed_and_broken()
     expect(page).to_have_title(re.compile(rf"\({waiting + 1}\)"))
+    assert page.evaluate(READ_RECORD, first.mrn) == {"refusal": "token_wrong_audience", "isCached": False}
     unlock(page, "704914")
     expect(page.locator(".error-summary")).to_contain_text("The PIN is wrong")
     assert accessibility_faults(page) == []

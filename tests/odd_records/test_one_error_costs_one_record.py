@@ -69,6 +69,7 @@ WITHOUT_SUBJECTS = ("/v1/counts", "/v1/statistics/now", "/v1/statistics/vehicles
 OTHER_ROUTES = {
     "it has its own test below": ["/v1/lanes/plates"],
     "it lists the gateway's own holds, even without their records": ["/v1/lanes/holds", "/v1/lanes/holds/lift"],
+    "it counts the rows of the work queue and of other lists here": ["/v1/alerts"],
     "it reads the participants as their list does": ["/v1/terminal-gaps"],
     "they show settings": [
         "/v1/envelope-keys",

@@ -1,14 +1,14 @@
 // Loads data for screens. What was loaded before is shown at once and then refreshed, and stays while offline.
 //
-// The data stays in the tab's memory, and is dropped when the user changes. If a refresh fails or takes more than 3 s,
-// a banner gives the age of data older than 10 s. A record is read again before a decision on it is signed; if the
-// gateway does not answer, the signer is told the record's age.
+// The data stays in the tab's memory, and is dropped when the user changes or locks the desk. If a refresh fails or
+// takes more than 3 s, a banner gives the age of data older than 10 s. A record is read again before a decision on it
+// is signed; if the gateway does not answer, the signer is told the record's age.
 
 import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { GatewayError, get, health, orAway, request } from "./gateway.js";
 import { Observable } from "./observable.js";
 import { progress } from "./outbox.js";
-import { recheck, session } from "./session.js";
+import { readerOf, recheck, session } from "./session.js";
 
 const MAX_CACHED = 600;
 const RETRY_MS = 1_500;
@@ -47,9 +47,9 @@ export function reportStale(source, loaded_ms) {
   if (oldest_ms !== staleSince.value) staleSince.set(oldest_ms);
 }
 
-session.subscribe(({ person }) => {
-  if (owner === (person?.id ?? "")) return;
-  owner = person?.id ?? "";
+session.subscribe((state) => {
+  if (owner === readerOf(state)) return;
+  owner = readerOf(state);
   generation += 1;
   cache.clear();
   loading.clear();

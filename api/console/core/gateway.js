@@ -126,18 +126,19 @@ export function authenticate(tokens, { audience = "", ledger = "" } = {}) {
 export const tokensOf = (key) => renewingTokens(key, scope);
 
 /**
- * Sign tokens in advance, so that reading can continue for a while after the key has been dropped.
+ * Sign tokens in advance for after the key has been dropped. The gateway accepts them only for `v1/alerts`.
  * @param {SigningKey} key
  * @param {number} duration_s
  * @returns {Promise<TokenSource>}
  */
-export async function tokensInAdvance(key, duration_s) {
+export async function alertTokens(key, duration_s) {
   const start_s = now_s();
   const starts = Array.from(
     { length: Math.ceil(duration_s / TOKEN_RENEWAL_S) },
     (_, at) => start_s + at * TOKEN_RENEWAL_S,
   );
-  const tokens = await Promise.all(starts.map((from_s) => signToken(key, scope(), from_s)));
+  const forAlerts = { ...scope(), audience: `${scope().audience}/alerts` };
+  const tokens = await Promise.all(starts.map((from_s) => signToken(key, forAlerts, from_s)));
   return async () => tokens[Math.floor((now_s() - start_s) / TOKEN_RENEWAL_S)];
 }
 

@@ -6,7 +6,7 @@
 import { GatewayError, get, subjectPath } from "./gateway.js";
 import { Observable } from "./observable.js";
 import { ledgerText } from "./reasons.js";
-import { session } from "./session.js";
+import { readerOf, session } from "./session.js";
 
 const MAX_NAMES = 10_000;
 const CONCURRENT_REQUESTS = 3;
@@ -25,9 +25,9 @@ let waiting = [];
 let isLoading = false;
 let owner = "";
 
-session.subscribe(({ person }) => {
-  if (owner === (person?.id ?? "")) return;
-  owner = person?.id ?? "";
+session.subscribe((state) => {
+  if (owner === readerOf(state)) return;
+  owner = readerOf(state);
   known = new Map();
   waiting = [];
 });

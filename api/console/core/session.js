@@ -2,7 +2,7 @@
 
 import { hex } from "./bytes.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "./format.js";
-import { authenticate, GatewayError, get, request, subjectPath, tokensInAdvance, tokensOf } from "./gateway.js";
+import { alertTokens, authenticate, GatewayError, get, request, subjectPath, tokensOf } from "./gateway.js";
 import { generateKey, people, savePerson, signingKey, updatePerson, wrappedKeyOf } from "./keyring.js";
 import { Observable } from "./observable.js";
 import { closings } from "./store.js";
@@ -48,6 +48,12 @@ let requested_ms = 0;
 let active_ms = Date.now();
 // Counts changes of user, so that a late answer about the previous one is discarded.
 let generation = 0;
+
+/**
+ * Return the id of the person whose records the tab may keep in memory. A locked desk keeps none.
+ * @param {Session} state
+ */
+export const readerOf = ({ phase, person }) => (phase === "locked" ? "" : (person?.id ?? ""));
 
 /** @param {{ id: string, authority: string, roles: string[] }} record */
 export const callerOf = ({ id, authority, roles }) => ({
@@ -209,7 +215,7 @@ export function signOut() {
   end();
 }
 
-/** Drop the key. An officer keeps tokens that were signed in advance, so that alerts still sound at a locked desk. */
+/** Drop the key and its tokens. An officer gets tokens for alerts, so that those still sound at a locked desk. */
 async function lockTab() {
   const { person, caller, key } = session.value;
   if (!key) return;
@@ -217,8 +223,8 @@ async function lockTab() {
   const started = generation;
   clearTimeout(checkTimer);
   sessionStorage.removeItem(DEMO_STORAGE_KEY);
-  const signing = caller?.isOfficer ? tokensInAdvance(key, LOCKED_ALERTS_MS / 1000) : null;
-  if (!signing) authenticate(null);
+  const signing = caller?.isOfficer ? alertTokens(key, LOCKED_ALERTS_MS / 1000) : null;
+  authenticate(null);
   session.set({ phase: "locked", person, caller });
   const tokens = await signing;
   if (started === generation) authenticate(tokens, person);

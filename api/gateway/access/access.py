@@ -66,7 +66,7 @@ from comity._api.gateway.access.viewers import (
     former_devices,
 )
 from comity._api.protocol.problems import Problem
-from comity._api.protocol.tokens import UnverifiedToken, audience_of, parse_token, verify_token
+from comity._api.protocol.tokens import ALERTS_SUFFIX, UnverifiedToken, audience_of, parse_token, verify_token
 from comity._contracts.catalogue import CONTRACTS, contract_of, read_record
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.base.guards import place_of
@@ -210,6 +210,7 @@ class AccessControl:
         bound = audience_of(origin, authority)
         self.authority = authority
         self._audiences = tuple(dict.fromkeys((bound, origin))) if unbound_tokens else (bound,)
+        self._alert_audience = bound + ALERTS_SUFFIX
         # Accepted tokens that name only the log. If this stays at zero, such tokens can be disabled.
         self.unbound_taken = 0
         self._records = records
@@ -217,6 +218,7 @@ class AccessControl:
         self._count_without_ledger = count_without_ledger
         self._clock = wall_clock
         self._principals: TtlCache[Principal] = TtlCache(CACHE_TTL_S, CACHE_SIZE, wall_clock)
+        self._alert_principals: TtlCache[Principal] = TtlCache(CACHE_TTL_S, CACHE_SIZE, wall_clock)
         self._final_size = final_size
         self._viewers: TtlCache[_CachedViewers] = TtlCache(CACHE_TTL_S, CACHE_SIZE, wall_clock)
 
@@ -227,7 +229,7 @@ class AccessControl:
 
     # ---- authentication
 
-    async def authenticate(self, authorization: str | None) -> Principal:
+    async def authenticate(self, authorization: str | None, *, accepts_alert_tokens: bool = False) -> Principal:
         """Return the participant that an `Authorization` header authenticates. Raises a `token_*` Problem."""
         if not authorization:
             raise Problem("token_missing", "send Authorization: Bearer with a token signed by an enrolled key")
@@ -235,7 +237,8 @@ class AccessControl:
         text = text.strip()
         if scheme.lower() != "bearer" or not text:
             raise Problem("token_malformed", "expected the Bearer scheme")
-        cached = self._principals.get(text)
+        # A token for alerts has a cache of its own, so that no other operation finds it accepted.
+        cached = self._principals.get(text) or (self._alert_principals.get(text) if accepts_alert_tokens else None)
         if cached is not None:
             return cached
         token = parse_token(text)
@@ -246,14 +249,16 @@ class AccessControl:
             # The same error for both cases, so that strangers cannot find out who is enrolled.
             raise Problem("token_untrusted", "no such key of such a participant")
         public = PublicKey.from_cose_key(key.cose_key)
-        ends_s, audience = verify_token(token, public, audiences=self._audiences, now_s=now_s)
+        audiences = (*self._audiences, self._alert_audience) if accepts_alert_tokens else self._audiences
+        ends_s, audience = verify_token(token, public, audiences=audiences, now_s=now_s)
         refusal = await self._key_refusal(participant, token.kid)
         if refusal is not None:
             raise Problem("token_untrusted", refusal)
         self._check_ledger(token, participant.roles, required_roles(records.get))
         principal = await self._principal_of(participant, token.kid)
-        self.unbound_taken += audience != self._audiences[0]
-        self._principals.put(text, principal, until=float(ends_s))
+        self.unbound_taken += audience in self._audiences[1:]
+        cache = self._alert_principals if audience == self._alert_audience else self._principals
+        cache.put(text, principal, until=float(ends_s))
         return principal
 
     async def _key_refusal(self, participant: Participant, kid: bytes) -> str | None:

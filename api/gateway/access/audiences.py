@@ -39,10 +39,14 @@ PUBLIC: Final = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Audience:
-    """The participants who may call an operation. With `is_own_side`, only those of the gateway's authority."""
+    """The participants who may call an operation. With `is_own_side`, only those of the gateway's authority.
+
+    With `accepts_alert_tokens`, a token that is valid only for alerts will do.
+    """
 
     includes: Callable[[Principal], bool]
     is_own_side: bool = False
+    accepts_alert_tokens: bool = False
 
     def require(self, caller: Principal, authority: str) -> None:
         """Hide the operation from a caller outside the audience. `authority` owns the gateway."""
@@ -51,7 +55,7 @@ class Audience:
 
     async def admit(self, access: AccessControl, authorization: str | None) -> Principal:
         """Return the caller that an `Authorization` header authenticates. Raises a Problem if it may not call."""
-        caller = await access.authenticate(authorization)
+        caller = await access.authenticate(authorization, accepts_alert_tokens=self.accepts_alert_tokens)
         self.require(caller, access.authority or "")
         return caller
 
@@ -71,6 +75,7 @@ TERMINALS: Final = Audience(_with_role(TERMINAL))
 CUSTOMS_LANES: Final = Audience(lambda caller: caller.is_customs_lane)
 OWN_CUSTOMS_AND_AUDITORS: Final = Audience(lambda caller: caller.sees_all, is_own_side=True)
 OWN_OFFICERS: Final = Audience(_with_role(OFFICER), is_own_side=True)
+ALERTED_OFFICERS: Final = Audience(_with_role(OFFICER), is_own_side=True, accepts_alert_tokens=True)
 OWN_SYSTEMS: Final = Audience(_with_role(SYSTEM), is_own_side=True)
 OWN_REGISTRARS: Final = Audience(_with_role(REGISTRAR), is_own_side=True)
 OWN_OFFICERS_AND_SYSTEMS: Final = Audience(_with_role(OFFICER, SYSTEM), is_own_side=True)

@@ -99,7 +99,7 @@ class CustomsCheck:
     async def token_holder(self, authorization: str) -> str | None:
         """Return the customs participant that the token proves, or None."""
         try:
-            principal = await self._access.authenticate(authorization)
+            principal = await self._access.authenticate(authorization, accepts_alert_tokens=True)
         except Problem:
             return None
         return principal.id if is_customs(principal) else None

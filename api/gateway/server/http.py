@@ -40,9 +40,8 @@ from comity._api.gateway.routes.pages import api_page, console, verify
 from comity._api.gateway.routes.proofs import bundles as _bundles
 from comity._api.gateway.routes.proofs import certificates, lanes, proofs
 from comity._api.gateway.routes.proofs import freshness as _freshness
-from comity._api.gateway.routes.records import any_contract as _any_contract
-from comity._api.gateway.routes.records import citations as _citations
 from comity._api.gateway.routes.records import (
+    alerts,
     contracts,
     formats,
     gates,
@@ -57,6 +56,8 @@ from comity._api.gateway.routes.records import (
     truck_hold_list,
     work,
 )
+from comity._api.gateway.routes.records import any_contract as _any_contract
+from comity._api.gateway.routes.records import citations as _citations
 from comity._api.gateway.routes.records import firms as _firms
 from comity._api.gateway.routes.records import fleet as _fleet
 from comity._api.gateway.routes.records import objections as _objections
@@ -99,6 +100,7 @@ ROUTES = (
     recalls,
     own_work,
     tares,
+    alerts,
     work,
     records,
     lookup,

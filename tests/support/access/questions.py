@@ -123,6 +123,7 @@ def _of_records() -> Iterator[Question]:
     for path in ("", "/status-proof", "/events", "/pass", "/pass/code"):
         yield Question(f"/v1/movements/{s.MRN}{path}")
     yield Question("/v1/citations")
+    yield Question("/v1/alerts")
     yield Question(f"/v1/movements/{s.WAITING_MRN}", "that waits for a terminal of departure")
     yield Question(f"/v1/movements/{s.MRN}/certificate", found=_certified)
     yield Question(f"/v1/movements/{s.MRN}/certificate", "", "POST", b"\x00", "application/cbor")

@@ -76,10 +76,10 @@ class LocalGateway:
             self._entries[raw] = position
         callback(Accepted(*self._entries[raw], is_duplicate))
 
-    def request(self, method, path, who="", media_type="application/json", idempotency_key="", **body):
+    def request(self, method, path, who="", media_type="application/json", idempotency_key="", audience=ORIGIN, **body):
         who = who or self.officer
         now_s = self.border.now_ms // 1000
-        token = bearer(key_of(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)
+        token = bearer(key_of(who), who, aud=audience, iat=now_s, exp=now_s + 60)
         headers = {"authorization": f"Bearer {token}", "content-type": media_type, "idempotency-key": idempotency_key}
         return self._portal.call(lambda: self._http.request(method, f"/v1/{path}", headers=headers, **body))
 

@@ -1,5 +1,5 @@
-// Watches what waits for the user, on every screen and while the desk is locked. It raises the alerts, and fetches each
-// item's page in advance, so that its forms open without a connection.
+// Watches what waits for the user, on every screen. It raises the alerts, and fetches each item's page in advance, so
+// that its forms open without a connection.
 
 import { raiseAlert } from "../../core/alerts.js";
 import { getCached, getRevalidated, recall, remember, reportStale } from "../../core/data.js";
@@ -18,6 +18,7 @@ import { HOLDS_PATH } from "../lanes/hold-text.js";
 import { isAlarmFinding } from "../movement/describe.js";
 import { cachedView, profileOf, viewPath } from "../records/profiles.js";
 import { gateTitle } from "./gates.js";
+import { watchWhileLocked } from "./locked.js";
 
 const POLL_MS = 1_500;
 const MAX_ITEMS_PER_CONTRACT = 100;
@@ -169,14 +170,12 @@ class Watcher {
       (sum, count) => sum + count,
       data.gates.length + data.erasures.length + data.citations.count + data.notesDue,
     );
-    const isLocked = session.value.phase === "locked";
     const first = fresh.find((alert) => alert.isUrgent) ?? fresh[0];
-    // A locked desk tells passers-by nothing but the count.
-    if (first) raiseAlert(isLocked ? { ...first, title: t("session.waiting", { n: total }), body: "" } : first);
+    if (first) raiseAlert(first);
     workCount.set(total);
     alertCount.set(total);
     work.set({ data });
-    if (!isLocked) this.#preload(data.items);
+    this.#preload(data.items);
   }
 
   async #preload(items) {
@@ -190,7 +189,7 @@ class Watcher {
     const due = items.slice(0, MAX_PRELOADED);
     try {
       for (const item of due.filter((each) => !this.#preloaded.has(revisionOf(each)))) {
-        if (session.value.caller?.id !== this.caller.id) return;
+        if (watcher !== this) return;
         const view = await cachedView(item.contract, item.subject).catch(ifRefused(null));
         if (view) await profileOf(item.contract).preload?.(view).catch(ifRefused(null));
         if (!view?.isPartial) this.#preloaded.add(revisionOf(item));
@@ -206,9 +205,12 @@ class Watcher {
 
 /** @type {Watcher | null} */
 let watcher = null;
+/** @type {(() => void) | null} */
+let stopLockedWatch = null;
 
 session.subscribe(({ phase, caller }) => {
-  const isWatched = caller && hasQueue(caller) && (phase === "active" || caller.isOfficer);
+  const waiting = alertCount.value;
+  const isWatched = caller && hasQueue(caller) && phase === "active";
   if (watcher && (!isWatched || watcher.caller.id !== caller.id)) {
     watcher.stop();
     reportStale(watcher, 0);
@@ -217,6 +219,8 @@ session.subscribe(({ phase, caller }) => {
     workCount.set(0);
     alertCount.set(0);
   }
+  stopLockedWatch?.();
+  stopLockedWatch = phase === "locked" && caller?.isOfficer ? watchWhileLocked(waiting) : null;
   if (isWatched && !watcher) {
     watcher = new Watcher(caller);
     watcher.poll();

@@ -11,6 +11,7 @@ from pydantic import Field
 
 from comity._api.gateway.citations.certificates import REASONS, CitedLeg
 from comity._api.gateway.citations.checker import CitationResult
+from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN, EXAMPLE_UCR
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.routes.callers import CustomsOrAuditor
@@ -138,12 +139,14 @@ async def get_citations(ucr: UcrInPath, gateway: GatewayDep, caller: CustomsOrAu
     responses={200: example({"declarations": [_EXAMPLE], "count": 1}), **problems(*_PROBLEMS)},
 )
 async def list_citations(gateway: GatewayDep, caller: CustomsOrAuditor) -> Response:
-    waiting = await gateway.reports.get(
-        "citations", _QUEUE_TTL_S, partial(gateway.citations.waiting, gateway.unreadable)
-    )
+    waiting = await waiting_citations(gateway)
     first = {declaration_key(each.record.ucr): each for each in waiting[:_SHOWN]}
     shown = list(gateway.unreadable.map(first, partial(_view, authority=gateway.config.authority)).values())
     return json_response({"declarations": shown, "count": len(waiting)}, 200, NO_STORE)
+
+
+async def waiting_citations(gateway: Gateway) -> list[CitationResult]:
+    return await gateway.reports.get("citations", _QUEUE_TTL_S, partial(gateway.citations.waiting, gateway.unreadable))
 
 
 def _view(found: CitationResult, authority: str) -> dict[str, Any]:

@@ -176,10 +176,14 @@ async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: OwnTerminalO
     },
 )
 async def list_gates(gateway: GatewayDep, caller: OwnOfficerOrSystem, post: PostDep = "") -> Response:
+    return json_response({"gates": await gates_needing_a_person(gateway, post)}, 200, NO_STORE)
+
+
+async def gates_needing_a_person(gateway: Gateway, post: str) -> list[dict[str, Any]]:
     gates = await read_for_lanes(gateway.attended.rows)
     gates += await read_for_lanes(gateway.lane_board.silence_alerts)
     gates.sort(key=lambda gate: (gate["why"] != "alarm", gate["since_ms"]))
-    return json_response({"gates": await at_post(gateway, gates, post) if post else gates}, 200, NO_STORE)
+    return await at_post(gateway, gates, post) if post else gates
 
 
 async def at_post(gateway: Gateway, gates: list[dict[str, Any]], post: str) -> list[dict[str, Any]]:

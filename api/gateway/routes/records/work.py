@@ -287,6 +287,20 @@ async def get_work(
     require_one_of("contract", contract or "", LISTINGS)
     filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", f"{contract}{post}", *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
+    work, following = await work_page(gateway, caller, contract, post, after, limit, needs_me=needs_me)
+    tag = page_tag(work, following, filters, gateway.cursors)
+    if lists_tag(if_none_match, tag):
+        response = Response(status_code=304, headers=NO_STORE)
+    else:
+        response = list_response("work", work, following, filters, gateway.cursors)
+    response.headers["ETag"] = f"W/{tag}"  # weak, because the same position is encrypted differently each time
+    return response
+
+
+async def work_page(
+    gateway: Gateway, caller: Principal, contract: str | None, post: str, after: str, limit: int, *, needs_me: bool
+) -> tuple[list[dict[str, Any]], str | None]:
+    """Return a page of the caller's queue, and the position of the next page if there is one."""
     page, actions = await asyncio.gather(
         listed_records(gateway, *queue_query(caller, contract, post), after, limit, partial(concerns_post, post=post)),
         AllowedActions.of(gateway, caller),
@@ -307,13 +321,7 @@ async def get_work(
             item["set_aside_in"] = [*page.set_aside[item["key"]], *item.get("set_aside_in", ())]
     if needs_me:
         work = await rows_needing(gateway, caller, work, found)
-    tag = page_tag(work, page.next, filters, gateway.cursors)
-    if lists_tag(if_none_match, tag):
-        response = Response(status_code=304, headers=NO_STORE)
-    else:
-        response = list_response("work", work, page.next, filters, gateway.cursors)
-    response.headers["ETag"] = f"W/{tag}"  # weak, because the same position is encrypted differently each time
-    return response
+    return work, page.next
 
 
 async def _queue_rows(

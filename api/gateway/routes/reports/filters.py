@@ -48,13 +48,15 @@ async def all_posts(gateway: Gateway) -> list[str]:
     return sorted({*await agreed_posts(gateway), *used})
 
 
-async def _post(
-    gateway: GatewayDep,
-    _caller: CallerDep,
-    post: Annotated[
-        str, Query(max_length=MAX_PLACE_CHARS, description="Only this post: `CNBKT`, or `KZ/BAKHTY` for a local one.")
-    ] = "",
-) -> str:
+POST_QUERY = Query(max_length=MAX_PLACE_CHARS, description="Only this post: `CNBKT`, or `KZ/BAKHTY` for a local one.")
+
+
+async def _post(gateway: GatewayDep, _caller: CallerDep, post: Annotated[str, POST_QUERY] = "") -> str:
+    return await checked_post(gateway, post)
+
+
+async def checked_post(gateway: Gateway, post: str) -> str:
+    """Return the code of a post, if one is given. Raises a Problem if the ledger does not know it."""
     try:
         code = dwell.parse_post(post) if post else ""
     except IdentifierError as error:

@@ -1,0 +1,58 @@
+"""A locked console learns that something waits, and its tokens open nothing else."""
+
+import pytest
+
+from comity._api.gateway.access.audiences import PUBLIC
+from comity._api.gateway.server.http import ALL_ROUTES
+from tests.support.harnesses.indexed_post import IndexedPost
+from tests.support.harnesses.local_gateway import local_gateway
+from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ
+from tests.support.ledger.corridor import ORIGIN
+
+FOR_ALERTS = f"{ORIGIN}#kz-kgd/alerts"
+NEED = {"since_ms": 5, "why": "incomplete", "detail": "", "there": ["photo"], "missing": ["mass"]}
+
+
+@pytest.fixture
+def gateway():
+    with local_gateway("kz-kgd", IndexedPost()) as gateway:
+        yield gateway
+
+
+def test_a_stopped_truck_and_a_gate_show_only_as_times(gateway):
+    post = gateway.border
+    mrn = post.trip(post.declare(30), "started")
+    before = gateway.ask("alerts", audience=FOR_ALERTS)["alerts"]
+
+    post.do("incident", KZ, mrn, {"code": "customs_hold"})
+    gateway.ask("gates/2", GATE, "PUT", json=NEED)
+
+    (stopped,) = gateway.ask("work?contract=escort")["work"]
+    after = gateway.ask("alerts", audience=FOR_ALERTS)["alerts"]
+    assert [each for each in after if each not in before] == [
+        {"since_ms": stopped["since_ms"], "urgent": True},
+        {"since_ms": 5, "urgent": True},
+    ]
+
+
+def test_a_token_for_alerts_opens_no_other_operation_even_after_it_was_accepted(gateway):
+    operations = {(method, route.path_format) for route in ALL_ROUTES for method in route.methods}
+    guarded = {(method, path) for method, path in operations if f"{method.replace('HEAD', 'GET')} {path}" not in PUBLIC}
+    gateway.ask("alerts", audience=FOR_ALERTS)
+
+    statuses = {
+        (method, path): gateway.request(method, path.removeprefix("/v1/"), audience=FOR_ALERTS, json={}).status_code
+        for method, path in guarded
+    }
+
+    assert len(statuses) > 80
+    assert [each for each, status in statuses.items() if status != 401] == [("GET", "/v1/alerts")]
+
+
+@pytest.mark.parametrize("who", [CN, AGRO, GATE])
+def test_only_this_sides_officers_get_alerts(gateway, who):
+    assert gateway.request("GET", "alerts", who, audience=FOR_ALERTS).status_code == 404
+
+
+def test_a_token_for_the_other_sides_alerts_is_refused(gateway):
+    assert gateway.request("GET", "alerts", audience=f"{ORIGIN}#cn-gacc/alerts").status_code == 401
