@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import time
+from datetime import datetime
 from urllib.parse import quote
 
 import httpx
@@ -352,3 +353,19 @@ def test_a_new_key_file_of_an_enrolled_truck_can_be_added_and_the_old_key_revoke
     page.click("[data-sign]")
     page.click("[data-close]")
     assert {each["kid"]: each["state"] for each in participant(corridor, who)["keys"]}[old.kid.hex()] == "revoked"
+
+
+def test_a_further_key_from_a_list_expires_exactly_when_the_list_says(corridor, computers):
+    who, _ = enrolled(corridor, "truck")
+    last_day = f"{time.gmtime().tm_year + 2}-12-31"
+    row = f"{who};{PrivateKey.generate(ES256).public.cose_key.hex()};{last_day}"
+    page = computers.enter(corridor, REGISTRAR, link={"to": "enrol"})
+    upload(page, "#list", "trucks.csv", f"id;key;valid until\n{row}".encode())
+
+    page.click(f"[data-add-key='{who}']")
+    page.check("[data-name=replaces][value=none]")
+    page.click("dialog [data-review]")
+    confirm(page)
+
+    expiry = datetime.fromisoformat(f"{last_day}T23:59:59+05:00")  # the time of Kazakhstan
+    assert participant(corridor, who)["keys"][-1]["valid_until_ms"] == expiry.timestamp() * 1000

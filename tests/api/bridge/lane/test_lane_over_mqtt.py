@@ -22,6 +22,7 @@ from paho.mqtt.enums import CallbackAPIVersion, MQTTProtocolVersion
 from comity._api.bridge.drivers import barrier as barriers
 from comity._api.bridge.drivers.barrier import MqttBarrier
 from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
+from comity._api.bridge.drivers.mqtt_connection import Confirmation, Unacknowledged, connect
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
@@ -204,6 +205,28 @@ async def test_neither_a_subscriber_nor_a_retained_state_confirms_an_opening(
         barrier = MqttBarrier(replace(broker.broker, version=version), BARRIER, opened_topic=OPENED)
         with pytest.raises(AnswerLost, match=f"sent no 'opened' on {OPENED}"):
             await barrier.open()
+
+
+async def test_a_confirmation_that_the_broker_had_queued_confirms_no_opening(tmp_path: Path) -> None:
+    received: queue.Queue[tuple[Client, MQTTMessage, bool]] = queue.Queue()
+    with mosquitto(tmp_path, "max_inflight_messages 1\n") as broker, device(broker) as (arm, commands):
+        with contextlib.closing(connect(broker.broker, keep_session=True)) as earlier:
+            earlier.subscribe_and_wait([OPENED], PATIENCE_S)
+        publish(arm, (OPENED, b"closed"), (OPENED, b"opened"))
+        resumed = connect(broker.broker, keep_session=True, on_message=lambda *each: received.put(each))
+        with contextlib.closing(resumed):
+            client, closed, _ = received.get(timeout=PATIENCE_S)
+
+            confirmation = Confirmation(OPENED, b"opened", 0.5)
+            opening = asyncio.create_task(
+                asyncio.to_thread(resumed.publish, BARRIER, b"open", PATIENCE_S, confirmation)
+            )
+            await asyncio.to_thread(commands.get, timeout=PATIENCE_S)
+            client.ack(closed.mid, closed.qos)  # only now does the broker send the old "opened"
+
+            with pytest.raises(Unacknowledged, match="sent no 'opened'"):
+                await opening
+            assert received.get(timeout=PATIENCE_S)[1].payload == b"opened"
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """States travel with an archive, and an audit finds them. A missing or false one costs only time."""
 
 import shutil
+from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -8,11 +9,13 @@ import pytest
 
 from comity._api.client.errors import NotFound
 from comity._api.gateway.backup_times import backed_up_states
+from comity._ledger.algorithms import PrivateKey
 from comity._ledger.audit.periods.states import KeptStates
 from comity._ledger.audit.processes import ProcessRunner
 from comity._ledger.state.statemap import root_of_sorted_leaves
 from comity._nodes.cli.archives.states import add_due_state, fetch_states
 from comity._nodes.cli.servers.backup import _record_success
+from tests.nodes.cli.archives.mirror_support import FakeMirrorGateway, answering
 from tests.nodes.cli.archives.quarter_support import ARCHIVE, audit, state
 from tests.nodes.cli.archives.quarter_support import in_a_copy as in_a_copy
 from tests.nodes.cli.archives.quarter_support import quarter as quarter
@@ -37,6 +40,12 @@ def begins(monkeypatch):
 
     monkeypatch.setattr(ProcessRunner, "execute", watched)
     return found
+
+
+@pytest.fixture
+def url(quarter):
+    """A gateway that serves the archive, and has no states."""
+    yield from answering(FakeMirrorGateway(quarter.folder / "archive"))
 
 
 def contents(folder):
@@ -104,6 +113,21 @@ def test_a_mirror_that_runs_once_makes_every_month(quarter, begins):
     add_due_state(Path("archive"), POLICY, create=True, all_months=True)
     audit()
     assert begins == [0, quarter.ends[0]]
+
+
+def test_a_backup_makes_the_states_of_one_month_in_each_run(quarter, url, tmp_path, monkeypatch):
+    monkeypatch.setattr("comity._nodes.cli.servers.backup._opened", lambda _: nullcontext((None, tmp_path)))
+    Path("gateway.toml").touch()
+    Path("auditor.key").write_bytes(PrivateKey.generate().to_pem())
+    options = "--config", "gateway.toml", "--policy", "my.trust", "--gateway", url
+    backup = "backup", "archive", "backup", *options, "--as", "kz-kgd/auditor", "--key", "auditor.key"
+
+    run_command(*backup, status=0)
+    after_first = KeptStates(BACKUP).sizes()
+    run_command(*backup, status=0)
+
+    assert after_first == quarter.ends[:1]
+    assert KeptStates(BACKUP).sizes() == quarter.ends[:2]
 
 
 @pytest.mark.parametrize("pattern", ["states", "*.state"])
