@@ -1,7 +1,7 @@
 """Run the deployment files for real. It needs root.
 
-`image` and `compose` use this machine's Docker if it runs, and otherwise an emulated guest without a network. `reboot`
-always uses a guest. Guests are built in build/guest, and need 6 GB of memory and 12 GB of disk.
+`image` and `compose` use this machine's Docker if it runs, and otherwise start Debian's in namespaces without a network.
+`reboot` uses an emulated guest. Both are built in build/guest, and need 6 GB of memory and 12 GB of disk.
 """
 
 import shutil
@@ -14,7 +14,7 @@ from pathlib import Path
 import click
 
 from tests.deployment import containers, guest_files, reboot
-from tests.deployment.hosts import CommandFailed, Guest, LocalHost
+from tests.deployment.hosts import CommandFailed, DockerInNamespaces, Guest, LocalHost
 
 _BEGAN_S = time.monotonic()
 
@@ -43,12 +43,11 @@ def docker_host():
         return
     root = guest_files.new_root("containers")
     import_images = guest_files.add_images(root)
-    with Guest(root, guest_files.make_disk(root)) as guest:
-        report("the guest has booted")
-        guest.wait_for("docker info")
-        guest.run(import_images)
+    with DockerInNamespaces(root) as host:
+        host.wait_for("docker info")
+        host.run(import_images)
         report("the stand-ins for the base images are imported")
-        yield guest
+        yield host
 
 
 @click.command(help=__doc__)

@@ -14,7 +14,7 @@ from tests.support.paths import ROOT
 
 WORK = ROOT / "build/guest"
 _GUEST_PACKAGES = (
-    "systemd-sysv,udev,dbus,kmod,linux-image-cloud-amd64,apparmor,curl,openssl,"
+    "systemd-sysv,udev,dbus,kmod,linux-image-cloud-amd64,apparmor,curl,iproute2,openssl,"
     "docker.io,docker-cli,docker-compose,docker-buildx"
 )
 _SERVERS = "nginx>=1.27.3 postgresql=17 seaweedfs=4.18 curl wget"

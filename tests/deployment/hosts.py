@@ -1,4 +1,4 @@
-"""The two places where a check runs its commands: this machine, or an emulated guest that has no network."""
+"""Where a check runs its commands: on this machine, or without a network in namespaces or an emulated guest."""
 
 import base64
 import socket
@@ -6,9 +6,11 @@ import subprocess
 import time
 from pathlib import Path
 
-from tests.support.waiting import scaled
+import psutil
 
-# Emulation is 25 to 100 times slower than its host, and an image is built in one command.
+from tests.support.waiting import scaled, wait_until
+
+# Emulation is 25 to 100 times slower than its host.
 PATIENCE_S = scaled(2400)
 END_OF_OUTPUT = "@@ exit status "
 # The guest's second serial line takes one script in base64 for each line.
@@ -25,6 +27,23 @@ while read -r script; do
     rm /run/output
 done
 """
+# Makes the folder $1 the root of new namespaces, and runs Docker there. Its state is lost with the folder.
+_START_DOCKER = """
+mount --bind "$1" "$1"
+cd "$1"
+mount -t proc proc proc
+mount -t sysfs sysfs sys
+mount --rbind /sys/fs/cgroup sys/fs/cgroup
+mount --rbind /dev dev
+mount -t tmpfs tmpfs run
+pivot_root . mnt
+hash -r
+umount --lazy /mnt
+ip link set lo up
+dockerd &
+wait
+"""
+_CLEAN_ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
 
 
 class CommandFailed(Exception):
@@ -63,11 +82,50 @@ class LocalHost(Host):
         self._checkout = checkout
 
     def lines(self, script):
-        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        with subprocess.Popen(["bash", "-ec", script], cwd=self._checkout, text=True, **streams) as process:
-            yield from (line.rstrip() for line in process.stdout)
-        if process.returncode:
-            raise CommandFailed(f"status {process.returncode}: {script}")
+        return _output_of(script, cwd=self._checkout)
+
+
+def _output_of(script, *prefix, **options):
+    streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with subprocess.Popen([*prefix, "bash", "-ec", script], text=True, **streams, **options) as process:
+        yield from (line.rstrip() for line in process.stdout)
+    if process.returncode:
+        raise CommandFailed(f"status {process.returncode}: {script}")
+
+
+class DockerInNamespaces(Host):
+    """Runs the Docker engine of the system in `root` on this machine's kernel. Its log is beside that folder."""
+
+    def __init__(self, root: Path):
+        self._root = root
+
+    def __enter__(self):
+        # With its first process, the kernel ends the whole namespace: the engine and all its containers.
+        command = ["setpriv", "--pdeathsig=KILL", "unshare", "--mount", "--net", "--uts", "--ipc", "--pid"]
+        command += ["--kill-child", "bash", "-ec", _START_DOCKER, "-", self._root]
+        with self._root.with_suffix(".log").open("wb") as log:
+            self._process = subprocess.Popen(command, stdout=log, stderr=log, env=_CLEAN_ENVIRONMENT)
+        try:
+            wait_until(self._find_engine)
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self._process.kill()
+        self._process.wait()
+
+    def _find_engine(self):
+        if self._process.poll() is not None:
+            raise CommandFailed(f"the engine has not started: see {self._root.with_suffix('.log')}")
+        descendants = psutil.Process(self._process.pid).children(recursive=True)
+        self._engine = next((each for each in descendants if each.name() == "dockerd"), None)
+        return self._engine is not None
+
+    def lines(self, script):
+        enter = ("nsenter", f"--target={self._engine.pid}", "--mount", "--net", "--uts", "--ipc", "--pid")
+        return _output_of(f"cd /srv/comity\n{script}", *enter, env=_CLEAN_ENVIRONMENT)
 
 
 class Guest(Host):

@@ -41,6 +41,7 @@ from tests.support import waiting
 from tests.support.nodes.older_founding import rewrite_as_older
 from tests.support.nodes.second_gateway import with_second_gateway
 from tests.support.plugins import contained_errors
+from tests.support.releases.unpacking import RELEASE_PYTHON
 from tests.support.waiting import PATIENCE_S
 
 AUTHORITIES = [("kz-kgd", "KZ"), ("cn-gacc", "CN")]
@@ -80,7 +81,13 @@ def comity_in(program: Path | None) -> tuple[str, ...]:
 
 def sources_in(program: Path | None) -> dict[str, Any]:
     """Return the subprocess arguments that run another checkout, with the `sitecustomize.py` that it may have."""
-    return {} if program is None else {"cwd": program, "env": os.environ | {"PYTHONPATH": str(program)}}
+    if program is None:
+        return {}
+    options = {"cwd": program, "env": os.environ | {"PYTHONPATH": str(program)}}
+    if RELEASE_PYTHON:
+        # Python would otherwise look for its libraries beside the first word of the command.
+        options["env"]["PYTHONEXECUTABLE"] = options["executable"] = RELEASE_PYTHON
+    return options
 
 
 class ValidatorProcesses:
