@@ -7,7 +7,7 @@ from typing import Any, cast
 
 from comity._contracts.kernel.fast_replace import make_replacer
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.working_set import StateView, WorkingSet, encode_record, record_fields
+from comity._contracts.kernel.working_set import WorkingSet, encode_record, record_fields
 from comity._ledger.cbor import encode, head
 
 MAX_KEYS = 8
@@ -160,11 +160,6 @@ def load_participant(working: WorkingSet, participant_id: str) -> Participant | 
 
 def load_authority(working: WorkingSet, name: str) -> AuthorityRecord | None:
     return working.record(authority_key(name), AuthorityRecord, decode_authority)
-
-
-def lookup(state: StateView, participant_id: str) -> Participant | None:
-    """Return a participant from the current state, or None. Gateways use this to identify a caller."""
-    return load_participant(WorkingSet(state), participant_id)
 
 
 def key_refusal(key: EnrolledKey | None, time_ms: int) -> Outcome | None:

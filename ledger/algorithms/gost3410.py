@@ -100,11 +100,6 @@ def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
         raise Untrue("bad_signature", "gost signature does not verify")
 
 
-def convert_kazakh_signature(signature: bytes) -> bytes:
-    """Convert a signature between our order (s, r, big-endian) and that of Kazakhstan's national CA, either way."""
-    return signature[::-1]
-
-
 class Signer:
     """A GOST private key. Botan does the arithmetic; without Botan, plain Python does, with a warning."""
 

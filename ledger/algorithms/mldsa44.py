@@ -21,7 +21,6 @@ NAME = "ML-DSA-44"
 SEED_BYTES = 32
 PUBLIC_KEY_BYTES = 1312
 SIGNATURE_BYTES = 2420
-MAX_PEM_BYTES = pkcs8.MAX_PEM_BYTES
 # The PyPI wheels bundle an OpenSSL with ML-DSA; a distribution's build may lack it.
 _UNSUPPORTED = "this installation of cryptography has no ml-dsa: expected OpenSSL 3.5 or later, or the wheel from PyPI"
 

@@ -88,7 +88,6 @@ class StateParts:
     def __init__(self, depth: int, bits: bytes) -> None:
         if len(bits) * 8 != 16**depth:
             raise Malformed("bad_state_parts", f"expected {16**depth // 8} bytes for parts, got {len(bits)}")
-        self.depth = depth
         self.bits = bits
         self._shift = 32 - 4 * depth
 

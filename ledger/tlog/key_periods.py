@@ -36,10 +36,6 @@ class KeyPeriod:
             return True
         return self.until_ms is not None and time_ms < self.until_ms
 
-    def in_force(self, height: int) -> bool:
-        """Return whether it is the current key at a height, rather than a replaced key in its overlap."""
-        return self.from_height <= height and (self.until_height is None or height < self.until_height)
-
     def __str__(self) -> str:
         text = f"from height {self.from_height} on"
         text += f" by {self.proposal}" if self.proposal is not None else ""

@@ -273,13 +273,6 @@ class NoteSigner:
         return signer
 
     @classmethod
-    def from_pem(cls, pem: bytes) -> NoteSigner:
-        """Read a key from unencrypted PKCS #8. Raises Malformed if it is not Ed25519."""
-        signer = cls.__new__(cls)
-        signer.signer = eddsa.Signer.from_pem(pem)
-        return signer
-
-    @classmethod
     def of(cls, key: PrivateKey) -> NoteSigner:
         """Wrap a loaded private key, in memory or in hardware. Raises Malformed unless it is Ed25519."""
         if key.public.alg != eddsa.ALG:

@@ -119,8 +119,7 @@ class QuorumResult:
     signed: tuple[str, ...]  # witnesses with a valid cosignature, in the policy's order
     missing: tuple[str, ...]  # witnesses without one
     timestamps: Mapping[str, int]  # each signed witness's own time, Unix seconds
-    groups_signed: tuple[str, ...]  # groups whose threshold is reached
-    groups_missing: tuple[str, ...]  # groups whose threshold is not
+    groups_missing: tuple[str, ...]  # groups whose threshold is not reached
     quorum: str
     quorum_met: bool
     # Only from a trust file: where the period of these keys ends, if it has ended, and a hint for the reader.
@@ -258,7 +257,6 @@ class Policy:
             signed=tuple(each.name for each in self.witnesses if each.name in timestamps),
             missing=tuple(each.name for each in self.witnesses if each.name not in timestamps),
             timestamps=timestamps,
-            groups_signed=tuple(group.name for group in self.groups if group.name in witnessed),
             groups_missing=tuple(group.name for group in self.groups if group.name not in witnessed),
             quorum=self.quorum,
             quorum_met=quorum_met,

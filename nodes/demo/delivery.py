@@ -29,7 +29,6 @@ class TemporaryFailure(Exception):
 
     def __init__(self, reason: str, retry_after_s: float, missing_authorities: Sequence[str] = ()) -> None:
         super().__init__(reason)
-        self.reason = reason
         self.retry_after_s = retry_after_s
         self.missing_authorities = tuple(missing_authorities)
 

@@ -317,7 +317,7 @@ def test_a_kazakh_signature_is_r_then_s_each_little_endian() -> None:
     ours = signer.sign(b"a tree")
     s, r = (int.from_bytes(half, "big") for half in (ours[:64], ours[64:]))
     kazakh = r.to_bytes(64, "little") + s.to_bytes(64, "little")
-    gost3410.verify(signer.material, b"a tree", gost3410.convert_kazakh_signature(kazakh))
+    gost3410.verify(signer.material, b"a tree", kazakh[::-1])
     with pytest.raises(Untrue):  # a cosignature has one spelling
         gost3410.verify(signer.material, b"a tree", kazakh)
 

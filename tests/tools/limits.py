@@ -142,7 +142,7 @@ INTERNAL = """
     contracts.proofs.assessment.certificate contracts.proofs.file_verifier contracts.queries.audit_figures
     api.bridge.drivers.mqtt_connection api.gateway.upstream.plates api.tables.set_aside
     api.gateway.records.scales contracts.queries.figures.carriers contracts.queries.figures.weighings
-    ledger.algorithms ledger.algorithms.eddsa ledger.algorithms.es256 ledger.algorithms.mldsa44
+    ledger.algorithms ledger.algorithms.es256
     ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.*
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
     nodes.cli.declarations.import_run nodes.cli.declarations.inbound_recorder nodes.cli.files.attachments

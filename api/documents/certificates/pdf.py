@@ -107,8 +107,6 @@ from comity._ledger.tlog.proof_check import Verdict
 
 # The title in the other languages of both sides.
 TITLES = tuple(WORDS["paper.certificate"][1:])
-# The English label for a value that is committed to but not disclosed.
-COMMITTED = translate("en", "paper.committed")
 # Key prefixes of the document's own texts, whose characters the Chinese font subset must include.
 _OWN_WORDS = (
     *("box.", "paper.", "event.", "incident", "field.", "value.", "unit.", "role.", "receiver", "seal", "post."),

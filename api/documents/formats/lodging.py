@@ -5,13 +5,12 @@ from __future__ import annotations
 import hashlib
 import secrets
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 
 from comity._api.documents.attachments import kinds
 from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.sealing import seal_content
-from comity._api.documents.formats.importing import ImportResult
 from comity._api.documents.formats.preparing import PreparedDraft
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.commitments import encode_openings
@@ -37,22 +36,6 @@ class Lodgement:
     openings: bytes = b""  # the declarant keeps them, to disclose a sealed field later
     # For the hash of each sealed document, the hash of its readable file.
     opened_files: Mapping[bytes, bytes] = field(default_factory=dict)
-
-
-def seal(
-    result: ImportResult,
-    keys: Mapping[str, bytes],
-    *,
-    original: Document | None = None,
-    documents: Sequence[Document] = (),
-    leave_open: bool = False,
-) -> Lodgement:
-    """Seal the fields that a ready result names, as `seal_prepared` does."""
-    names = result.sealed_by_default
-    draft = replace(result.draft, source=replace(result.source, format=result.format))
-    kept = names if draft.source.seals_all else ()
-    prepared = PreparedDraft(draft, names, kept)
-    return seal_prepared(prepared, keys, original=original, documents=documents, leave_open=leave_open)
 
 
 def seal_prepared(

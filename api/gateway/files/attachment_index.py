@@ -157,11 +157,6 @@ class AttachmentIndex:
                 if subject is not None:
                     self.add(file.sha256, subject)
 
-    def kept(self, first_byte: int) -> dict[bytes, IndexedFile]:
-        """Return the indexed files whose hashes start with this byte."""
-        rows = self._rows("SELECT * FROM files WHERE sha256 BETWEEN ? AND ?", *_bounds(first_byte))
-        return {row[0]: IndexedFile(*row) for row in rows}
-
     def hashes(self, first_byte: int) -> set[bytes]:
         return {
             row[0] for row in self._rows("SELECT sha256 FROM files WHERE sha256 BETWEEN ? AND ?", *_bounds(first_byte))

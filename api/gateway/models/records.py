@@ -7,12 +7,11 @@ The routes build their responses directly, and tests check them against these mo
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Literal, get_type_hints
+from typing import Annotated, Any, Literal
 
-from pydantic import BaseModel, ConfigDict, Field, WithJsonSchema, create_model
+from pydantic import BaseModel, ConfigDict, Field, WithJsonSchema
 
 from comity._api.protocol.lanes import HoldDelivery, HoldKind
-from comity._contracts.view_types.common import EventView
 
 Hex32 = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 # Names the view of `contracts.view_types` that a member has. `api.gateway.server.openapi` makes it a reference.
@@ -754,11 +753,3 @@ class ParticipantPage(Model):
 
     participants: list[_Participant]
     next: str | None
-
-
-# Release 0.2 sent no `version`, `state`, `states` or `payload`.
-_EVENT_FIELDS: dict[str, Any] = {
-    name: (hint, None if name in ("version", "state", "states", "payload") else ...)
-    for name, hint in get_type_hints(EventView).items()
-}
-EventData = create_model("EventData", __base__=Model, __module__=__name__, **_EVENT_FIELDS)

@@ -46,9 +46,6 @@ from comity._nodes.cli.offline import progress_bar, read_policy, read_small_file
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 MAX_DOCUMENT_FILE_BYTES = 256 * 1024 * 1024
-PAYLOAD_SUFFIX = import_run.PAYLOAD_SUFFIX
-REPORT_SUFFIX = import_run.REPORT_SUFFIX
-GOODS_SUFFIX = import_run.GOODS_SUFFIX
 _DETECT = "auto"
 
 _path = click.Path(path_type=Path, dir_okay=False)
@@ -535,7 +532,7 @@ def _submit(gateway: Gateway, jobs: list[ImportJob], out: Path | None) -> bool:
 def _print_resend_advice(folder: Path | None) -> None:
     """Explain how to send the saved statements later. Signing again would create different statements."""
     click.echo(
-        f"the signed statements are in {folder}: first upload each {GOODS_SUFFIX}, .envelope or .document "
+        f"the signed statements are in {folder}: first upload each {import_run.GOODS_SUFFIX}, .envelope or .document "
         "file with `comity attachment put --kind goods`, `envelope` or `document`, then send them with "
         "`comity submit`",
         err=True,

@@ -15,8 +15,6 @@ from comity._nodes.validator.intake.budgets import expiry_limit
 from comity._nodes.validator.monitoring import observations
 from comity._nodes.validator.monitoring.sources import StatusSources
 
-CATCHING_UP_BLOCKS = observations.CATCHING_UP_BLOCKS
-LATE_FINAL_MS = observations.LATE_FINAL_MS
 _REPORTED_AFTER_READY = ("signs_nothing_yet", "peer_cut_off", "place_not_confirmed", "peer_outvoted")
 # The most evidence summaries in a status. `comity evidence` lists all.
 EVIDENCE_WORDS_MAX = 16

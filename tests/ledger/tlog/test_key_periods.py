@@ -11,17 +11,16 @@ HEIGHTS = (9, 10, 19, 20)
 
 
 @pytest.mark.parametrize(
-    ("period", "time_ms", "in_force", "counting"),
+    ("period", "time_ms", "counting"),
     [
-        (CURRENT, 5000, [10, 19, 20], [10, 19, 20]),
-        (REPLACED, 0, [10, 19], [10, 19]),
-        (OVERLAPPING, 4999, [10, 19], [10, 19, 20]),
-        (OVERLAPPING, 5000, [10, 19], [10, 19]),
+        (CURRENT, 5000, [10, 19, 20]),
+        (REPLACED, 0, [10, 19]),
+        (OVERLAPPING, 4999, [10, 19, 20]),
+        (OVERLAPPING, 5000, [10, 19]),
     ],
     ids=["current", "without overlap", "during the overlap", "after the overlap"],
 )
-def test_a_key_is_valid_only_within_its_period(period, time_ms, in_force, counting):
-    assert [height for height in HEIGHTS if period.in_force(height)] == in_force
+def test_a_key_is_valid_only_within_its_period(period, time_ms, counting):
     assert [height for height in HEIGHTS if period.counts(height, time_ms)] == counting
 
 

@@ -204,7 +204,7 @@ def test_vkeys_of_other_types_or_with_bad_keys_are_malformed() -> None:
 
 def test_a_signer_survives_pem_and_hides_its_secret() -> None:
     signer = NoteSigner(bytes(range(32)))
-    again = NoteSigner.from_pem(signer.to_pem())
+    again = NoteSigner.of(PrivateKey.from_pem(signer.to_pem()))
     assert again.public_key == signer.public_key
     assert again.sign(b"x") == signer.sign(b"x")
     assert bytes(range(32)).hex() not in repr(signer)

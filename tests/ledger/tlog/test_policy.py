@@ -264,7 +264,7 @@ def test_every_subset_of_cosigners_is_checked_against_both_authorities() -> None
 
 def test_the_result_names_groups_that_signed_and_that_are_missing() -> None:
     result = KZ.check(parse_note(cosigned(CHECKPOINT, "kz-kgd-2")))
-    assert (result.groups_signed, result.groups_missing) == (("kz",), ("cn", "both"))
+    assert result.groups_missing == ("cn", "both")
     with pytest.raises(Untrue, match=r"signed kz-kgd-2; missing group cn, group both, kz-kgd-1, cn-gacc-1, cn-gacc-2"):
         result.check()
 

@@ -144,9 +144,9 @@ def make_final(network: Network, chain: Chain) -> None:
     lines = []
     for authority in network.authorities:
         own = [each for each in network.validators if each.authority == authority.name]
-        lines.append(log_signature(NoteSigner.from_pem(authority.key("log").read_bytes()), checkpoint))
+        lines.append(log_signature(NoteSigner.of(PrivateKey.from_pem(authority.key("log").read_bytes())), checkpoint))
         for validator in own[: len(own) // 2 + 1]:
-            key = NoteSigner.from_pem(validator.config.with_name("cosigner.key").read_bytes())
+            key = NoteSigner.of(PrivateKey.from_pem(validator.config.with_name("cosigner.key").read_bytes()))
             lines.append(cosign(key, validator.name, checkpoint, time_s))
     chain.put_cosigned(chain.size, format_note(Note(checkpoint_body(checkpoint), tuple(lines))))
 

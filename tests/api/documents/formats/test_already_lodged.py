@@ -17,7 +17,8 @@ from comity._api.connect.store import Store
 from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.lodging import seal
+from comity._api.documents.formats.lodging import seal_prepared
+from comity._api.documents.formats.preparing import prepare
 from comity._api.documents.formats.ucr import secret_of
 from comity._contracts.declaration.record import content_of
 from comity._contracts.queries.mentions import search_terms
@@ -35,7 +36,7 @@ class LodgedFile:
 
     def __init__(self, data, secret, **options):
         self.result = imported(data, ucr_secret=secret, **options)
-        self.ucr, self.payload = self.result.subject, seal(self.result, KEYS).payload
+        self.ucr, self.payload = self.result.subject, seal_prepared(prepare(self.result.draft, None), KEYS).payload
 
     def find(self, identifier, kind):
         terms = search_terms("declaration.lodge", self.ucr, self.payload)

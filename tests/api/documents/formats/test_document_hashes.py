@@ -6,7 +6,8 @@ import pytest
 from nacl.public import PrivateKey
 
 from comity._api.documents.attachments.documents import Document
-from comity._api.documents.formats.lodging import seal
+from comity._api.documents.formats.lodging import seal_prepared
+from comity._api.documents.formats.preparing import prepare
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._ledger.cbor import encode
 from tests.support.formats.r055 import imported, many_items, wheat
@@ -19,7 +20,9 @@ PLAIN = hashlib.sha256(INVOICE.data).digest()
 @pytest.mark.parametrize("attached", [True, False])
 @pytest.mark.parametrize(("data", "number"), [(wheat(), "INV-412"), (many_items(110), "INV-3")], ids=["one", "listed"])
 def test_the_readable_hash_is_in_nothing_that_is_signed_or_uploaded(data, number, attached):
-    lodgement = seal(imported(data, documents={number: PLAIN}), KEYS, documents=[INVOICE] if attached else [])
+    lodgement = seal_prepared(
+        prepare(imported(data, documents={number: PLAIN}).draft, None), KEYS, documents=[INVOICE] if attached else []
+    )
     assert PLAIN not in b"".join([encode(lodgement.payload), *(each.data for each in lodgement.uploads)])
     content = lodgement.payload["content"]
     cited = [each["sha256"] for each in content.get("documents", ()) if each["number"] == number]

@@ -12,7 +12,8 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_
 from comity._api.documents.attachments.sealing import unseal_content
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.lodging import differences, seal
+from comity._api.documents.formats.lodging import differences, seal_prepared
+from comity._api.documents.formats.preparing import prepare
 from comity._contracts.payloads import validate_signable
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Misuse
@@ -227,7 +228,7 @@ def test_what_is_sealed_can_be_signed_and_opens_to_what_was_imported(count):
     data, invoice = many_items(count), Document("invoice.pdf", "application/pdf", b"%PDF-1.7")
     result = imported(data, documents={"invoice/INV-0": hashlib.sha256(invoice.data).digest()})
     original = Document("wheat.xml", "application/xml", data)
-    lodgement = seal(result, PUBLIC_KEYS, original=original, documents=[invoice])
+    lodgement = seal_prepared(prepare(result.draft, None), PUBLIC_KEYS, original=original, documents=[invoice])
     validate_signable(result.kind, result.subject, lodgement.payload)
     files = {upload.kind.name: upload.data for upload in lodgement.uploads}
     assert ("goods" in files) == (count > 1)
@@ -246,7 +247,7 @@ def test_what_is_sealed_can_be_signed_and_opens_to_what_was_imported(count):
 
 def test_nothing_is_sealed_for_one_authority_alone():
     with pytest.raises(Misuse, match="envelope key of cn-gacc"):
-        seal(imported(wheat()), {"kz-kgd": PUBLIC_KEYS["kz-kgd"]})
+        seal_prepared(prepare(imported(wheat()).draft, None), {"kz-kgd": PUBLIC_KEYS["kz-kgd"]})
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,8 @@ from comity._api.documents.attachments.sealing import seal_content
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, import_file
 from comity._api.documents.formats.interface import InputFile, ReadOptions
-from comity._api.documents.formats.lodging import seal
+from comity._api.documents.formats.lodging import seal_prepared
+from comity._api.documents.formats.preparing import prepare
 from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._contracts.declaration.commitments import encode_openings
 from comity._contracts.declaration.private_fields import default_sealed_fields
@@ -45,7 +46,9 @@ def onward(file, *files, trusted=True, ucr="", cites=(), home="kz-customs"):
 
 def journey_after(certificate, result):
     """Seal and lodge an import as the command does, take its truck across, and return the journey's result."""
-    lodged = seal(result, KEYS, original=Document("a.crossing", "application/octet-stream", certificate))
+    lodged = seal_prepared(
+        prepare(result.draft, None), KEYS, original=Document("a.crossing", "application/octet-stream", certificate)
+    )
     border = CorridorLedger("KZ", "AZ", 3)
     second = border.certificate(border.carry([border.declare(lodged.payload["content"], result.subject)]))
     return check_journey([certificate, second], [trust_file(), border.policy]).result
@@ -202,6 +205,6 @@ def test_the_next_leg_publishes_no_text_that_the_first_has_sealed(hidden):
     certificate, _ = CorridorLedger("CN", "KZ").cross(sealed.content, 19)
     result = onward(certificate, encode_openings(sealed.openings))
     assert repr(result.payload).count("SECRET") == 2
-    assert "SECRET" not in repr(seal(result, KEYS).payload)
+    assert "SECRET" not in repr(seal_prepared(prepare(result.draft, None), KEYS).payload)
     assert result.as_dict()["seal_all"]
     assert journey_after(certificate, result) == "holds"

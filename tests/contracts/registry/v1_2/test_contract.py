@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.registry.record import MAX_KEYS, lookup
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.record import MAX_KEYS, load_participant
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.support.contracts import corridor as c
 
@@ -32,12 +33,12 @@ def _lodge(ledger: c.MemoryLedger, seed: str, ucr: str = "T-1") -> Outcome:
 
 def test_who_enrolled_whom_is_kept() -> None:
     ledger = _enrolled(description="Sitrak C7H, bay 4")
-    participant = lookup(ledger.state, NEW)
+    participant = load_participant(WorkingSet(ledger.state), NEW)
     assert participant is not None
     assert (participant.authority, participant.country, participant.enrolled_by) == ("kz-kgd", "KZ", REGISTRAR)
     assert participant.roles == ("declarant",)
     assert participant.keys[0].by == REGISTRAR
-    assert lookup(ledger.state, "kz/nobody") is None
+    assert load_participant(WorkingSet(ledger.state), "kz/nobody") is None
 
 
 def test_a_participant_belongs_to_the_authority_of_the_registrar_and_to_its_names() -> None:

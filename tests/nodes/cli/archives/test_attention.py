@@ -12,7 +12,8 @@ import pytest
 from comity._api.messages import catalogue
 from comity._contracts.audit.notices import NOTICED_KINDS
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.registry.record import lookup
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.record import load_participant
 from comity._contracts.verdict.movement import summarise
 from comity._contracts.verdict.table import DECISIONS, TOPICS
 from comity._ledger import cbor
@@ -93,7 +94,7 @@ def troubled_day():
     post.do("registry.rotate", KZ_REGISTRAR, T1, {"key": c.key_of("a third").cose_key, "replaces": c.KEYS[T1].kid})
     expect("participant_keys", "registry.rotate", T1)
 
-    old = lookup(post.state, CN_REGISTRAR).keys[0].kid
+    old = load_participant(WorkingSet(post.state), CN_REGISTRAR).keys[0].kid
     change = {"authority": "cn-gacc", "from": old, "key": c.key_of("new registrar").cose_key, "overlap_s": 0}
     post.do("governance.propose", CN_REGISTRAR, "cn-gacc/1", {"title": "key", "changes": [{"registrar_key": change}]})
     post.do("governance.approve", KZ_REGISTRAR, "cn-gacc/1", {"proposal": post.last.id})

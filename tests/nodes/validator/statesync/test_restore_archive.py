@@ -70,8 +70,8 @@ def note_of(network: Network, checkpoint: Checkpoint) -> bytes:
         config = load_validator_config(validator.config)
         assert config.log_key is not None
         assert config.cosigner_key is not None
-        lines.append(log_signature(NoteSigner.from_pem(config.log_key.read_bytes()), checkpoint))
-        key = NoteSigner.from_pem(config.cosigner_key.read_bytes())
+        lines.append(log_signature(NoteSigner.of(PrivateKey.from_pem(config.log_key.read_bytes())), checkpoint))
+        key = NoteSigner.of(PrivateKey.from_pem(config.cosigner_key.read_bytes()))
         lines.append(cosign(key, validator.name, checkpoint, 1_795_000_000))
     return format_note(Note(checkpoint_body(checkpoint), tuple(lines)))
 

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing
 from typing import Any, cast
 
 import pytest
+from pydantic import TypeAdapter
 
 from comity._api.client.exchange import Event, EventParser
 from comity._api.gateway import core
 from comity._api.gateway.core import STREAMS_SHARE
-from comity._api.gateway.models.records import EventData
 from comity._api.protocol.problems import Problem, type_of
 from comity._contracts.registry.record import REVOKED
+from comity._contracts.view_types.common import EventView
 from tests.support.clock import Clock
 from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import (
@@ -246,9 +246,9 @@ async def test_every_event_fits_its_model(running: ServedGateway) -> None:
     async with running.http.stream("GET", "/v1/events", headers=running.auth(OFFICER)) as response:
         async for line in response.aiter_lines():
             if line.startswith("data: "):
-                data = EventData.model_validate(json.loads(line.removeprefix("data: ")))
+                data = TypeAdapter(EventView).validate_json(line.removeprefix("data: "))
                 break
-    assert (data.index, data.id, data.iss) == (1, statement.id_hex, statement.iss)
+    assert (data["index"], data["id"], data["iss"]) == (1, statement.id_hex, statement.iss)
 
 
 @pytest.mark.parametrize(
