@@ -19,6 +19,15 @@ def hex_view(value: bytes | None) -> str | None:
     return None if value is None else value.hex()
 
 
+def payload_view(value: Any) -> Any:
+    """Return a part of a payload as JSON data, with bytes as hex."""
+    if isinstance(value, dict):
+        return {name: payload_view(each) for name, each in value.items()}
+    if isinstance(value, list):
+        return [payload_view(each) for each in value]
+    return value.hex() if isinstance(value, bytes) else value
+
+
 def plain_json_view(value: Any) -> Any:
     """Convert a value for JSON output. Bytes become {"hex": ...}, which `comity sign` can read back."""
     if isinstance(value, bytes):

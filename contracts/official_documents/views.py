@@ -3,22 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from comity._contracts.kernel.notes import notes_of, notes_view
-from comity._contracts.kernel.plain_view import View, hex_view, pending_view
+from comity._contracts.kernel.plain_view import View, hex_view, payload_view, pending_view
 from comity._contracts.kernel.reasons import reason_code_of
 from comity._contracts.official_documents.coverage import Coverage
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.view_types.document import OfficialDocumentView
-
-
-def _plain(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {name: _plain(each) for name, each in value.items()}
-    if isinstance(value, list):
-        return [_plain(each) for each in value]
-    return value.hex() if isinstance(value, bytes) else value
 
 
 def document_view(record: OfficialDocument) -> OfficialDocumentView:
@@ -65,7 +56,7 @@ def document_view(record: OfficialDocument) -> OfficialDocumentView:
             for entries, under_way in write_offs
             for mrn, amount in entries
         ],
-        **_plain(record.details()),
+        **payload_view(record.details()),
         "attachments": [each.hex() for each in record.attachments],
         "replaces": record.replaces or None,
         "replaced_by": record.replaced_by or None,

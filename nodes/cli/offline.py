@@ -21,6 +21,7 @@ from comity._nodes.terminal import unfiltered
 
 if TYPE_CHECKING:
     from comity._ledger.tlog.checkpoint import Checkpoint
+    from comity._ledger.tlog.entry import Genesis
 
 # Input files are untrusted, so at most this much is read of one that should be small.
 MAX_SMALL_FILE_BYTES = 4 * 1024 * 1024
@@ -119,6 +120,17 @@ def read_policy(path: Path) -> bytes:
     except Malformed as error:
         stop(f"{path}: {error}", EXIT_USAGE)
     return data
+
+
+def read_genesis(path: Path) -> Genesis:
+    """Read a genesis record. An invalid one is a usage error."""
+    from comity._ledger.errors import LedgerError
+    from comity._ledger.tlog.entry import Genesis
+
+    try:
+        return Genesis.decode(read_small_file(path))
+    except LedgerError as error:
+        stop(f"{path}: is not a genesis record: {error}", EXIT_USAGE)
 
 
 def read_archive(

@@ -14,6 +14,7 @@ from typing import Any
 
 from comity._api.gateway.config import GatewayConfig, RequestLimits
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.routes.common import AUTHENTICATION
 from comity._api.gateway.server.http import create_app
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import CONTENT_TYPE, PROBLEMS, TYPE_PREFIX, type_of
@@ -51,15 +52,6 @@ the others. There is no `multipart/form-data`. Devices that send all the time us
 
 """
 _PLAIN_RESPONSE = "| 200 | `application/json` | OK |"
-_TOKEN_PROBLEMS = (
-    "token_missing",
-    "token_malformed",
-    "token_expired",
-    "token_too_long",
-    "token_wrong_audience",
-    "token_binding_required",
-    "token_untrusted",
-)
 
 
 def description() -> dict[str, Any]:
@@ -210,8 +202,8 @@ def _quoted(codes: Iterable[str]) -> list[str]:
 def _problems(operation: Mapping[str, Any]) -> Iterator[str]:
     codes = problem_codes(operation)
     names = _quoted(codes)
-    if set(_TOKEN_PROBLEMS) <= set(codes):
-        names = [*_quoted(code for code in codes if code not in _TOKEN_PROBLEMS), "token problems"]
+    if set(AUTHENTICATION) <= set(codes):
+        names = [*_quoted(code for code in codes if code not in AUTHENTICATION), "token problems"]
     if names:
         yield f"[Problems](#problems): {', '.join(names)}."
         yield ""
@@ -247,7 +239,7 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
         description=document["info"]["description"].strip(),
         most=limits.sequence_max_statements,
         most_bytes=limits.sequence_max_bytes,
-        token_problems=", ".join(_quoted(_TOKEN_PROBLEMS)),
+        token_problems=", ".join(_quoted(AUTHENTICATION)),
     ).rstrip()
     yield ""
     tags: dict[str, list[tuple[str, str, dict[str, Any]]]] = {}

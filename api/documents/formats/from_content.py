@@ -18,12 +18,6 @@ from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGI
 
 Payload = Mapping[str, Any]
 
-_KIND_OF_CERTIFICATE = {
-    "phytosanitary": model.PHYTOSANITARY_CERTIFICATE,
-    "veterinary": model.VETERINARY_CERTIFICATE,
-    "origin": model.CERTIFICATE_OF_ORIGIN,
-}
-
 
 def from_content(ucr: str, content: Payload, tables: CodeTables | None = None) -> model.Declaration:
     """Return the declaration that a valid content describes. Fields that are still sealed stay empty."""
@@ -126,7 +120,7 @@ def _document(document: Payload, country: str, tables: CodeTables) -> model.Docu
         code = table.only_code(kind)
     certificate = document.get("certificate", "")
     return model.Document(
-        kind=kind or _KIND_OF_CERTIFICATE.get(certificate, ""),
+        kind=kind or model.KIND_OF_CERTIFICATE.get(certificate, ""),
         number=document["number"],
         national_code=code,
         name=document.get("name", ""),

@@ -23,6 +23,11 @@ WAYBILL = "waybill"
 PHYTOSANITARY_CERTIFICATE = "phytosanitary certificate"
 VETERINARY_CERTIFICATE = "veterinary certificate"
 CERTIFICATE_OF_ORIGIN = "certificate of origin"
+KIND_OF_CERTIFICATE = {
+    "phytosanitary": PHYTOSANITARY_CERTIFICATE,
+    "veterinary": VETERINARY_CERTIFICATE,
+    "origin": CERTIFICATE_OF_ORIGIN,
+}
 
 
 @dataclass(frozen=True, slots=True)

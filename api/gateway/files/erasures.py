@@ -47,11 +47,7 @@ class ErasureRequests(SignedRequests):
         store: AttachmentStore | None,
         holds: LegalHolds,
     ) -> None:
-        directory = None if config.attachments is None else config.attachments.directory
-        shared = None if store is None else store.shared
-        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding, shared=shared)
-        self._authority = config.authority
-        self._store = store
+        super().__init__(config, RECORDS, pool=pool, access=access, binding=binding, store=store)
         self._holds = holds
         self._open = 0
 
@@ -87,7 +83,7 @@ class ErasureRequests(SignedRequests):
                 raise Problem("overloaded", f"{OPEN_MAX} requests are open", retry_after_ms=60_000)
 
         taken = await self.keep(statement, erasure.answers, check_open_requests)
-        await self._sync_journal(self._store, RECORDS)
+        await self._sync_journal()
         return taken
 
     async def _check_done(self, erased: tuple[bytes, ...]) -> None:

@@ -85,11 +85,7 @@ class LegalHolds(SignedRequests):
         binding: LedgerBinding,
         store: AttachmentStore | None,
     ) -> None:
-        directory = None if config.attachments is None else config.attachments.directory
-        shared = None if store is None else store.shared
-        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding, shared=shared)
-        self._authority = config.authority
-        self._store = store
+        super().__init__(config, RECORDS, pool=pool, access=access, binding=binding, store=store)
         self._references = FileReferences(pool, store)
         self._named: dict[str, _ReferencedHashes] = {}
         self.changing = asyncio.Lock()  # guards `_named`
@@ -114,10 +110,10 @@ class LegalHolds(SignedRequests):
         if is_new and not await self._is_known(subject):
             raise Problem("bad_hold", f"nothing is known at this gateway about {subject!r:.140}: check the spelling")
         if hold.lifts is not None:  # it must also name the holds that an old database lacks
-            await self._sync_journal(self._store, RECORDS)
+            await self._sync_journal()
         # This waits for no sweep or erasure in progress: they find the holds changed, and decide again.
         taken = await self.keep(statement, hold.lifts is not None, partial(self._check_against_holds_in_force, hold))
-        await self._sync_journal(self._store, RECORDS)
+        await self._sync_journal()
         return taken
 
     async def decide[T](self, attempt: Callable[[int], Awaitable[T]]) -> T:

@@ -11,16 +11,15 @@ from __future__ import annotations
 import base64
 import time
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.binding import LedgerBinding
+from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.references import require_store
 from comity._api.gateway.files.signed_records import SignedRecords, StoredRequest
-from comity._api.gateway.files.storage.interfaces import Database
 from comity._api.gateway.files.storage.threads import in_file_thread, in_storage_thread
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.upstream.pool import ValidatorPool
@@ -36,23 +35,26 @@ class SignedRequests:
 
     def __init__(
         self,
-        directory: Path | None,
+        config: GatewayConfig,
         file_name: str,
         *,
         pool: ValidatorPool,
         access: AccessControl,
         binding: LedgerBinding,
-        shared: Database | None = None,
+        store: AttachmentStore | None,
     ) -> None:
+        self._authority = config.authority
+        self._file_name = file_name
+        self._store = store
         self._pool = pool
         self._access = access
         self._binding = binding
         self._records: SignedRecords | None = None
-        if shared is not None:
-            self._records = SignedRecords(shared, file_name)
-        elif directory is not None:
+        if store is not None and store.shared is not None:
+            self._records = SignedRecords(store.shared, file_name)
+        elif config.attachments is not None:
             # The attachment store must be open already: it creates the directory and locks other gateways out.
-            self._records = SignedRecords(directory / file_name)
+            self._records = SignedRecords(config.attachments.directory / file_name)
 
     def close(self) -> None:
         if self._records is not None:
@@ -82,10 +84,10 @@ class SignedRequests:
             raise disk_problem(error) from error
         return {"id": statement.id_hex, "new": new}
 
-    async def _sync_journal(self, store: AttachmentStore | None, name: str) -> None:
+    async def _sync_journal(self) -> None:
         """Copy the stored statements to the file store, and bring back those that the database lacks."""
         try:
-            await in_file_thread(require_store(store)._journals.sync, name)
+            await in_file_thread(require_store(self._store)._journals.sync, self._file_name)
         except OSError as error:
             raise disk_problem(error) from error
 

@@ -24,6 +24,7 @@ from comity._nodes.cli.archives.periods import PLACE, Span, prepare_join, prepar
 from comity._nodes.cli.offline import (
     genesis_option,
     progress_bar,
+    read_genesis,
     read_policy,
     read_small_file,
     stop,
@@ -474,16 +475,12 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
     """
     from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP
     from comity._ledger.errors import LedgerError
-    from comity._ledger.tlog.entry import Genesis
     from comity._ledger.tlog.policy_succession import policy_for_checkpoint, succeeding_policies
     from comity._ledger.tlog.signed_changes import split_chain
 
     if genesis_path is None:
         return [policy]
-    try:
-        genesis = Genesis.decode(read_small_file(genesis_path))
-    except LedgerError as error:
-        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_USAGE)
+    genesis = read_genesis(genesis_path)
     try:
         changes = split_chain(read_small_file(directory / MEMBERSHIP)) if (directory / MEMBERSHIP).exists() else []
         known = succeeding_policies(policy, genesis, changes)

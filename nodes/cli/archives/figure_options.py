@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_USAGE
@@ -31,6 +32,13 @@ def _post_code(_context: click.Context, _option: click.Parameter, text: str) -> 
 post_option = click.option(
     "--post", default="", callback=_post_code, help="Only this post: CNBKT, or KZ/BAKHTY for a local one."
 )
+first_day_option = click.option(
+    "--from",
+    "first",
+    type=LOCAL_DAY,
+    help=f"First day. Without --from and --to: the week up to the last block. {OFFSET_HELP}",
+)
+last_day_option = click.option("--to", "last", type=LOCAL_DAY, help="The last day to include.")
 utc_offset_option = click.option(
     "--utc-offset-min",
     type=Duration(click.IntRange(-12 * 60, 14 * 60), "min"),

@@ -13,13 +13,15 @@ from comity._nodes.cli.archives.coverage import Coverage, partial_option
 from comity._nodes.cli.archives.figure_options import (
     check_indexed_post,
     days_of,
+    first_day_option,
     index_options,
+    last_day_option,
     post_option,
     tonnes,
     utc_offset_option,
     zone_name,
 )
-from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
+from comity._nodes.cli.days import chosen_days
 from comity._nodes.cli.offline import policy_option
 
 if TYPE_CHECKING:
@@ -32,13 +34,8 @@ _LONGEST_PERIOD_DAYS = 366
 @click.argument("directory", metavar="ARCHIVE", type=click.Path(path_type=Path, file_okay=False))
 @policy_option
 @post_option
-@click.option(
-    "--from",
-    "first",
-    type=LOCAL_DAY,
-    help=f"First day. Without --from and --to: the week up to the last block. {OFFSET_HELP}",
-)
-@click.option("--to", "last", type=LOCAL_DAY, help="The last day to include.")
+@first_day_option
+@last_day_option
 @utc_offset_option
 @index_options
 @partial_option

@@ -63,6 +63,13 @@ _declarant_key = click.option(
 _media_type = click.option(
     "--type", "media_type", metavar="MEDIA/TYPE", help="Such as application/pdf. Default: by the file's extension."
 )
+_out_folder = click.option(
+    "--out",
+    "folder",
+    default=".",
+    type=click.Path(path_type=Path, file_okay=False),
+    help="Folder to write to. Default: the current one.",
+)
 _envelope_keys = click.option(
     "--envelope-key",
     "key_paths",
@@ -248,13 +255,7 @@ def document_list(
 @gateway_option()
 @signer_options
 @_envelope_keys
-@click.option(
-    "--out",
-    "folder",
-    default=".",
-    type=click.Path(path_type=Path, file_okay=False),
-    help="Folder to write to. Default: the current one.",
-)
+@_out_folder
 @click.option(
     "--wait",
     "wait_s",
@@ -306,13 +307,7 @@ def document_get(
     help="A private envelope key; repeat for earlier keys.",
 )
 @click.option("--about", "ucr", metavar="UCR", help="Refuse a document of any other declaration.")
-@click.option(
-    "--out",
-    "folder",
-    default=".",
-    type=click.Path(path_type=Path, file_okay=False),
-    help="Folder to write to. Default: the current one.",
-)
+@_out_folder
 def document_open(file: Path, key_paths: tuple[Path, ...], ucr: str | None, folder: Path) -> None:
     """Open a sealed document offline, as `comity attachment get` fetches it. Exit status 1 if it does not open."""
     from comity._api.documents.attachments.documents import MAX_SEALED_DOCUMENT_BYTES, open_document

@@ -16,7 +16,7 @@ from comity._ledger.atomic_files import replace_file, write_new_file
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import majority_option, read_small_file, stop
+from comity._nodes.cli.offline import majority_option, read_genesis, read_small_file, stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -47,13 +47,9 @@ def create(genesis_path: Path, authority: str, majority: bool, further: bool, ou
 
     Everything else follows from that record, so get it from your authority over a channel that you trust.
     """
-    from comity._ledger.tlog.entry import Genesis
     from comity._ledger.tlog.trust import TrustFile
 
-    try:
-        genesis = Genesis.decode(read_small_file(genesis_path))
-    except LedgerError as error:
-        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_USAGE)
+    genesis = read_genesis(genesis_path)
     try:
         created = TrustFile(genesis, authority, majority, further)
         write_new_file(out, created.encode())

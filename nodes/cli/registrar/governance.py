@@ -52,7 +52,7 @@ from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key, read_public_key, write_new
 from comity._nodes.cli.ledger import held_ledger, ledger_option
-from comity._nodes.cli.offline import read_policy, read_small_file, stop
+from comity._nodes.cli.offline import read_genesis, read_policy, read_small_file, stop
 from comity._nodes.cli.registrar.document_proposals import define_document, require_documents
 from comity._nodes.cli.registrar.early_activation import refuse_early_activation, without_release_option
 from comity._nodes.cli.registrar.handover import announce_handover
@@ -61,7 +61,7 @@ from comity._nodes.cli.registrar.require_binding import require_binding
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Duration
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
+from comity._nodes.exit_status import EXIT_FAILED
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -565,13 +565,9 @@ def membership(proposal_id: str, gateway: str, genesis_path: Path, out: Path) ->
     Then submit it with `comity membership submit`. The command takes the registrars' signatures from the ledger, and
     verifies them.
     """
-    from comity._ledger.tlog.entry import Genesis
     from comity._ledger.tlog.signed_changes import signed_change
 
-    try:
-        genesis = Genesis.decode(read_small_file(genesis_path))
-    except LedgerError as error:
-        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_USAGE)
+    genesis = read_genesis(genesis_path)
     with open_client(gateway) as client:
         record = client.proposal(proposal_id)["record"]
         notes = [note.encode() for note in client.membership()["changes"]]

@@ -87,11 +87,6 @@ _REQUIRED_IN_ITEM = {
     "DutyMode": Message("export.duty_mode"),
     "DistrictCode": Message("export.district"),
 }
-_CERTIFICATE_KINDS = {
-    "phytosanitary": model.PHYTOSANITARY_CERTIFICATE,
-    "veterinary": model.VETERINARY_CERTIFICATE,
-    "origin": model.CERTIFICATE_OF_ORIGIN,
-}
 _HEAD_DOCUMENTS = {model.CONTRACT: "ContrNo", model.WAYBILL: "BillNo", model.ROAD_WAYBILL: "BillNo"}
 # The mode of transport whose manifest has this kind of waybill.
 _WAYBILL_MODES = {"road waybill": "road", "rail waybill": "rail", "air waybill": "air", "bill of lading": "sea"}
@@ -464,8 +459,9 @@ class _Writer:
         if not code and self._importing:
             # A national code is exact. Release 0.3.0 lodged rulings on origin as certificates.
             is_exact = document.national_code and document.kind
-            kind = document.kind if is_exact else _CERTIFICATE_KINDS.get(document.certificate, document.kind)
-            code = self._tables.get("cn-documents").to_national(kind) if kind in _CERTIFICATE_KINDS.values() else ""
+            kind = document.kind if is_exact else model.KIND_OF_CERTIFICATE.get(document.certificate, document.kind)
+            is_certificate = kind in model.KIND_OF_CERTIFICATE.values()
+            code = self._tables.get("cn-documents").to_national(kind) if is_certificate else ""
         if head_element and head_element not in self._head_documents:
             self._head_documents[head_element] = document.number
         elif len(code) == 1 or (code and self._own and not document.items):
