@@ -96,7 +96,7 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     Reason.REFUSED_LATER: "the vehicle has passed without a connection, and the ledger has refused it since",
     Reason.NO_ANSWER: "the gateway gives no answer that helps",
     Reason.NO_PASS: "the ledger cannot be asked, and no crossing pass was read",
-    Reason.BAD_PASS: "the ledger cannot be asked, and the crossing pass does not hold",
+    Reason.BAD_PASS: "the ledger cannot be asked, and the crossing pass is invalid",
     Reason.USED_PASS: "the ledger cannot be asked, and a vehicle has passed with this crossing pass",
     Reason.NO_OFFER: "the ledger cannot be asked, and no offer of the exit lane has come",
     Reason.STOPPED: "an officer has stopped the vehicle at this lane",

@@ -107,7 +107,7 @@ def check_transparent(data: bytes, context: Context) -> Verification:
     except Malformed as error:
         without = " (a statement by itself proves nothing: fetch its receipts or its proof)" if _is_bare(data) else ""
         checks.fails("statement", f"{error}{without}", error.code)
-    return _check_receipts("transparent-statement", checks, transparent, policy)
+    return check_receipts("transparent-statement", checks, transparent, policy)
 
 
 def check_receipt(data: bytes, context: Context) -> Verification:
@@ -129,7 +129,7 @@ def check_receipt(data: bytes, context: Context) -> Verification:
         except Malformed as error:
             checks.fails("statement", error)
     transparent = None if receipt is None or statement is None else TransparentStatement(statement, (receipt,))
-    return _check_receipts("receipt", checks, transparent, policy)
+    return check_receipts("receipt", checks, transparent, policy)
 
 
 def _describe_statement(statement: Statement) -> str:
@@ -143,7 +143,7 @@ def _is_bare(data: bytes) -> bool:
     return False
 
 
-def _check_receipts(
+def check_receipts(
     kind: str, checks: CheckList, transparent: TransparentStatement | None, policy: Policy | None
 ) -> Verification:
     """Check the receipts. The result has their tree and, if retired validators signed them, the end of their period."""

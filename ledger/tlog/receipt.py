@@ -10,7 +10,7 @@ as in the log.
 
 Guarantees: the statement is byte for byte the one on the log, except for the unprotected header with the receipts.
 Without that header, its hash is the leaf hash and the statement's id. There is one canonical encoding.
-`verify_transparent` trusts only the witnesses of a policy, whose quorum decides which receipts are enough.
+`verify_receipts` trusts only the witnesses of a policy. The caller must check that they meet its quorum.
 
 A receipt has no timestamp. It does not prove its size and index: only the root is signed, and another pair may lead to
 it by the same hashes. Receipts of other services are not supported. The statement's own signature is not checked; both
@@ -25,14 +25,13 @@ from dataclasses import dataclass
 from comity._ledger import cbor
 from comity._ledger.algorithms import EDDSA, KID_BYTES
 from comity._ledger.errors import Malformed, Misuse, Untrue
-from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, inclusion_root, leaf_hash
+from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, inclusion_root
 from comity._ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
 from comity._ledger.tlog.attestation import (
     ALG,
     KID,
     check_kids,
     check_log,
-    check_quorum,
     decode_header,
     kid_of,
     period_of,
@@ -256,15 +255,4 @@ def verify_receipts(receipts: Sequence[Receipt], leaf: bytes, policy: Policy) ->
     if not any(names):
         for receipt in receipts:
             check_log(policy, receipt.origin)
-    return names
-
-
-def verify_transparent(transparent: TransparentStatement, policy: Policy) -> tuple[str, ...]:
-    """Verify a statement's receipts and return the witnesses that signed. Raises Untrue unless they meet the quorum."""
-    policy, end = period_of(policy, [receipt.kid for receipt in transparent.receipts])
-    leaf = leaf_hash(transparent.statement.raw)
-    names = tuple(name for name in verify_receipts(transparent.receipts, leaf, policy) if name is not None)
-    check_quorum(policy, names)
-    if end is not None:
-        end.check_statement(transparent.statement.iat_s)
     return names

@@ -114,3 +114,13 @@ def test_a_refusal_translates_what_the_file_is_and_what_to_do():
     message = located(refused.value.found, refused.value.message)
     assert str(refused.value) == "RAR archive: expected a goods declaration or a goods list: unpack it first"
     assert render("zh", message.code, message.params) == "RAR压缩包：应为报关单或商品清单：请先解压"
+
+
+def test_every_text_that_the_console_translates_by_its_words_is_still_in_the_source():
+    paths = (path for folder in ("contracts", "api/bridge") for path in (ROOT / folder).rglob("*.py"))
+    source = "".join(path.read_text(encoding="utf-8") for path in paths).lower()
+
+    codes = [code.removeprefix("ledger.") for code in catalogue() if code.startswith("ledger.")]
+
+    assert len(codes) > 5
+    assert [code for code in codes if not re.search(code.replace("_", r"\W+"), source)] == []

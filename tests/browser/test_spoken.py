@@ -107,7 +107,7 @@ def test_gate_messages_are_translated_into_every_language(call: Any) -> None:
     reasons = [*HALT_REASONS, DEVICE_FAULT, DEVICE_SILENT, SESSION_LOST]
     calls += [[each, "core/i18n", "word", "gate.why", why] for each in OTHERS for why in reasons]
     about = ["held", "at_border", "mass_out_of_tolerance", "seal_readings_differ", "mass, seal_broken"]
-    about.append("the proof of the movement does not hold")
+    about.append("the proof of the movement is invalid")
     calls += [[each, "screens/queue/gates", "detailText", text] for each in OTHERS for text in about]
     assert [said for said in call(calls) if english(said)] == []
     assert call([["ru", "screens/queue/gates", "readingText", "mass 33.40 t"]]) == ["масса 33\u00a0400\u00a0кг"]

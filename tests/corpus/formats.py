@@ -35,7 +35,7 @@ from comity._ledger.tlog.membership import MembershipRegister, add_step
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey, parse_note, parse_vkey
 from comity._ledger.tlog.policy import format_policy, parse_policy, verify_checkpoint
 from comity._ledger.tlog.proof import format_proof, parse_proof, verify_proof
-from comity._ledger.tlog.receipt import parse_transparent, verify_transparent
+from comity._ledger.tlog.receipt import parse_transparent
 from comity._ledger.tlog.signed_changes import sign_change, verify_change
 from comity._ledger.tlog.tiles import decode_entry_bundle, encode_entry_bundle, parse_tile_path, tile_path
 from comity._nodes.setup.provisioning.founding_documents import parse_part, parse_terms
@@ -52,6 +52,7 @@ from tests.support.ledger.formats_document import (
     two_roots,
 )
 from tests.support.nodes.parts import GOLDEN, TERMS
+from tests.support.proofs.receipts import verify_transparent
 
 BYTES = (as_bytes,)
 TEXT = (as_bytes, as_text)

@@ -1,6 +1,6 @@
 """Run the deployment files for real. It needs root.
 
-`image` and `compose` use this machine's Docker if it runs, and otherwise start Debian's in namespaces without a network.
+`image` and `compose` use this machine's Docker if it runs, and otherwise start one in namespaces without a network.
 `reboot` uses an emulated guest. Both are built in build/guest, and need 6 GB of memory and 12 GB of disk.
 """
 

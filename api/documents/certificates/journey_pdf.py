@@ -47,7 +47,7 @@ def journey_pdf(
     *,
     annex: bool = True,
 ) -> tuple[bytes, JourneyReport]:
-    """Return the PDF and what it reports. Raises Malformed, or Untrue with the first leg that does not hold."""
+    """Return the PDF and what it reports. Raises Malformed, or Untrue with the first leg that is invalid."""
     languages, certificates = chosen_languages(language, second), parse_journey(raw)
     report = check_journey(certificates, policies)
     for number, each in enumerate(report.legs, 1):

@@ -29,7 +29,7 @@ REASONS = {
     "not_attached": "the certificate is not among the declaration's files, or was erased",
     "too_old": "the certificate is of a movement before escort 4",
     "noted": "a note names no declaration, so nothing can be compared",
-    "does_not_hold": "the certificate does not hold",
+    "does_not_hold": "the certificate is invalid",
     "other_movement": "the certificate is of another movement",
 }
 _REASON_OF_PROBLEM = {"envelope_key_not_held": "no_envelope_key", "attachment_not_copied": "not_copied"}

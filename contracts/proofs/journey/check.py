@@ -48,7 +48,7 @@ NOT_CHECKED = (
 )
 RESULTS = {
     "holds": "every leg holds, and nothing differs between them",
-    "fails": "a leg does not hold",
+    "fails": "a leg is invalid",
     "not_checked": "a leg could not be checked",
     "incomplete": "every leg holds, but they are not one whole journey",
     "differs": "every leg is authentic, but there are differences or adverse facts",

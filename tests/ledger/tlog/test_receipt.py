@@ -28,13 +28,13 @@ from comity._ledger.tlog.receipt import (
     receipt_message,
     sign_receipt,
     verify_receipt,
-    verify_transparent,
     without_unprotected_header,
 )
 from tests.ledger.tlog.membership_support import refused
 from tests.support.ledger import corridor
 from tests.support.ledger.mutations import mutations, survivors
 from tests.support.proofs.proving import PARSED, SIGNERS, started
+from tests.support.proofs.receipts import verify_transparent
 
 STATEMENT = corridor.STATEMENT.raw
 RECEIPTS = tuple(started().receipt(name) for name in SIGNERS)

@@ -15,7 +15,7 @@ from comity._ledger.tlog.policy_rules import MAX_STATEMENT_AHEAD_S
 from comity._ledger.tlog.policy_succession import policy_for_checkpoint, succeeding_policies, upgrade_to_trust_file
 from comity._ledger.tlog.proof import Proof, format_proof
 from comity._ledger.tlog.proof_check import Verdict, check_proof
-from comity._ledger.tlog.receipt import Receipt, TransparentStatement, sign_receipt, verify_transparent
+from comity._ledger.tlog.receipt import Receipt, TransparentStatement, sign_receipt
 from comity._ledger.tlog.trust import TrustPolicy, parse_trust_file
 from comity._ledger.tlog.trust.file import MAX_TRUST_BYTES, signed_changes_of
 from comity._ledger.tlog.trust.further import further_fingerprint
@@ -26,6 +26,7 @@ from tests.ledger.tlog.membership_support import refused, remove
 from tests.support.harnesses.signed_chain import SignedChain
 from tests.support.ledger.agreed_cosigners import ed25519
 from tests.support.ledger.periods import CN, KZ, Keys, Periods
+from tests.support.proofs.receipts import verify_transparent
 
 PIN = Pin("voters/1", 3, bytes(32), 1000)
 

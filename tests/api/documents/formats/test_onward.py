@@ -119,7 +119,7 @@ def test_only_goods_that_provably_crossed_go_on():
     mrn = china.carry([china.declare(content(10)), china.declare(content(9))])
     assert onward(china.certificate(mrn), ucr="CN26-2").payload["content"]["gross_mass_g"] == 9 * T
     refusals = {
-        "does not hold": false,
+        "is invalid": false,
         "have crossed yet": CorridorLedger("CN", "KZ").cross(content(), until="start")[0],
         "to continue: CN26-1, CN26-2": china.certificate(mrn),
         "shows no declaration": china.certificate(mrn, declarations=False),
@@ -127,7 +127,7 @@ def test_only_goods_that_provably_crossed_go_on():
     for why, certificate in refusals.items():
         with pytest.raises(FormatError, match=why):
             onward(certificate)
-    with pytest.raises(FormatError, match="does not hold"):
+    with pytest.raises(FormatError, match="is invalid"):
         onward(false.replace(b"movement.v1", b"movement.v9"), trusted=False)
     coal, _ = CorridorLedger("CN", "KZ", goods_tolerances="2701:30").cross(content(60))
     with pytest.raises(FormatError, match="goods_tolerances"):

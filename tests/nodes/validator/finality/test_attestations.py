@@ -15,7 +15,7 @@ from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.merkle import EMPTY_ROOT, leaf_hash
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
-from comity._ledger.tlog.receipt import format_transparent, parse_transparent, verify_receipt, verify_transparent
+from comity._ledger.tlog.receipt import format_transparent, parse_transparent, verify_receipt
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.finality import attestations as attesting
 from comity._nodes.validator.finality.attestations import MAX_APART_S, AttestationRefused, NotEnoughSigners
@@ -23,6 +23,7 @@ from tests.nodes.attesters import NAMES, Network
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages
 from tests.support.ledger.policies import policy_text
+from tests.support.proofs.receipts import verify_transparent
 from tests.support.waiting import until
 
 

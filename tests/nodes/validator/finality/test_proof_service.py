@@ -9,13 +9,14 @@ from comity._ledger.merkle import leaf_hash
 from comity._ledger.state.status_proof import MAX_STATUS_KEY_BYTES
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import parse_proof, verify_proof
-from comity._ledger.tlog.receipt import parse_receipt, parse_transparent, verify_receipt, verify_transparent
+from comity._ledger.tlog.receipt import parse_receipt, parse_transparent, verify_receipt
 from comity._nodes.validator.finality import proof_service
 from comity._nodes.validator.finality.extra_cosignatures import ExtraCosignatureCollector
 from comity._nodes.validator.finality.proof_service import ProofService, refuse_unless_key
 from tests.nodes.attesters import Network
 from tests.nodes.validator.finality.extra_cosignatures_support import NOW_S, finalise, further_policy, keys_of
 from tests.support.harnesses.toy_chain import ToyChain
+from tests.support.proofs.receipts import verify_transparent
 
 
 @pytest.fixture
