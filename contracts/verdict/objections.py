@@ -14,8 +14,8 @@ task. No barrier shuts for this doubt.
 | at a handover, a document is stopped, has findings, or is unused and awaits a result | from that one on |
 
 A trip that is given up with the reason `vehicle_fault`, `equipment_fault`, `outage`, `data_error` or `checked` is no
-objection, and neither is a confirmed shortage. But both become one if the trip has findings or a laboratory sample,
-before or afterwards. A satisfactory result then frees no truck.
+objection. Neither is a lower mass with one of those reasons, `natural_change` or `quantity_differs`. But both count if
+the trip awaits a laboratory then, or ever has findings. A satisfactory result frees no truck.
 """
 
 from __future__ import annotations

@@ -39,41 +39,70 @@ _AWAITED_SAMPLE = ("laboratory", "pending")
 
 
 def record_returned_goods(draft: MovementDraft) -> None:
-    """Record an objection for each export whose goods stay at home while something speaks against them.
-
-    The goods may stay behind before the bad news comes, or after it.
-    """
-    news = _bad_news(draft.timeline)
-    is_for_health = "health" in draft.reason_codes
+    """Record an objection for each export whose goods stay at home while something speaks against them."""
     reason_code = next((each for each in draft.reason_codes if each not in _TECHNICAL_REASONS), None)
-    ucrs: set[str] = set()
-    # Plans change every day, and the importing side has not seen a truck that never started.
-    if draft.before.phase != PLANNED and (news or reason_code is not None):
-        # An officer who takes goods off may state only the new mass, which books them as lost.
-        is_taking_off = draft.event == "amend" and reason_code not in _SHORTAGE_REASONS
-        ucrs = _left_by_statement(draft, counts_losses=bool(news) or is_for_health or is_taking_off)
-    if is_for_health or not news <= _bad_news(draft.before):
-        ucrs |= _left_earlier(draft)
     is_turned_away = any(what == StepKind.HANDOVER_REFUSED for what, _ in draft.new_steps)
     kind = objections.TURNED_AWAY if is_turned_away else objections.SENT_HOME
-    for ucr in sorted(ucrs):
+    for ucr in sorted(_left_with_cause(draft, reason_code) | _left_before_bad_news(draft)):
         objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code or "")
 
 
-def _bad_news(timeline: Timeline) -> set[bytes | int]:
-    """Identify what a technical reason must not hide: noted findings, awaited laboratory results, and reports."""
-    notes = (
-        each.statement
-        for each in timeline.notes
-        if (each.result == "findings" and each.status != RETRACTED) or (each.kind, each.status) == _AWAITED_SAMPLE
+def _left_with_cause(draft: MovementDraft, reason_code: str | None) -> set[str]:
+    """Return the exports whose goods stay at home now. The code is None if technical, and empty for words alone."""
+    # Plans change every day, and the importing side has not seen a truck that never started.
+    if draft.before.phase == PLANNED:
+        return set()
+    has_bad_news = bool(_findings(draft.timeline) or _awaited_samples(draft.timeline))
+    if reason_code is None and not has_bad_news:
+        return set()
+    ucrs = _sent_home(draft)
+    is_adverse = reason_code is not None and reason_code not in _SHORTAGE_REASONS
+    # An officer who takes goods off may state only the new mass, which a scale may have shown first.
+    states_mass = draft.event in ("amend", "resume") and "mass_g" in draft.payload and not draft.has_crossed
+    if is_adverse and states_mass:
+        ucrs.update(_shortages_g(draft.timeline))
+    elif has_bad_news or (is_adverse and reason_code):
+        ucrs.update(_shortages_g(draft.timeline) - _shortages_g(draft.before))
+    return ucrs
+
+
+def _left_before_bad_news(draft: MovementDraft) -> set[str]:
+    """Return the exports of which the trip had left goods at home, if the statement brings bad news."""
+    before, timeline = draft.before, draft.timeline
+    has_new_findings = not _findings(timeline) <= _findings(before)
+    if not has_new_findings and _awaited_samples(timeline) <= _awaited_samples(before):
+        return set()
+    left_g = _removed_at_home_g(before, RETURNED)
+    # Grain that has dried on the way is sampled like any other, so a shortage counts only with findings.
+    if has_new_findings:
+        left_g += _shortages_g(before)
+    ucrs = (lot.ucr for lot in timeline.lots)
+    return {ucr for ucr in ucrs if left_g[ucr] or draft.plan.mrn in given_up_trips(draft.working, ucr)}
+
+
+def _findings(timeline: Timeline) -> set[bytes | int]:
+    """Identify the notes with findings, and the reports that stand or were dismissed on one officer's word."""
+    notes = (each.statement for each in timeline.notes if each.result == "findings" and each.status != RETRACTED)
+    unconfirmed = timeline.supplement.additions.awaiting_second
+    reports = (each for each in timeline.findings if is_report(each))
+    return {*notes, *(each.number for each in reports if each.verdict != MISREAD or each.number in unconfirmed)}
+
+
+def _awaited_samples(timeline: Timeline) -> set[bytes]:
+    return {each.statement for each in timeline.notes if (each.kind, each.status) == _AWAITED_SAMPLE}
+
+
+def _shortages_g(timeline: Timeline) -> Counter[str]:
+    """Return what each export has lost at home. A mass that was corrected after the start may concern any of them."""
+    starts_ms = [step.recorded_ms for step in timeline.steps if step.what == StepKind.STARTED and not step.void]
+    corrected_g = sum(
+        max(0, old - new)
+        for each in timeline.amendments
+        if each.reason_code == "data_error" and starts_ms and each.recorded_ms >= starts_ms[-1]
+        for name, old, new in each.changes
+        if name == "goods_g" and old is not None and new is not None
     )
-    on_one_officers_word = timeline.supplement.additions.awaiting_second
-    reports = (
-        each.number
-        for each in timeline.findings
-        if is_report(each) and (each.verdict != MISREAD or each.number in on_one_officers_word)
-    )
-    return {*notes, *reports}
+    return _removed_at_home_g(timeline, LOST) + Counter({lot.ucr: corrected_g for lot in timeline.lots})
 
 
 def _removed_at_home_g(timeline: Timeline, fate: str) -> Counter[str]:
@@ -84,7 +113,7 @@ def _removed_at_home_g(timeline: Timeline, fate: str) -> Counter[str]:
     return masses_g
 
 
-def _left_by_statement(draft: MovementDraft, *, counts_losses: bool) -> set[str]:
+def _sent_home(draft: MovementDraft) -> set[str]:
     """Return the exports whose goods the statement turns away, sends home or takes off."""
     before, timeline = draft.before, draft.timeline
     steps = {what for what, _ in draft.new_steps}
@@ -95,16 +124,8 @@ def _left_by_statement(draft: MovementDraft, *, counts_losses: bool) -> set[str]
     if timeline.lots is before.lots and timeline.supplement is before.supplement:
         return set()
     left = {lot.ucr for lot in timeline.lots if lot.place == TAKEN_OFF}
-    for fate in (RETURNED, LOST) if counts_losses else (RETURNED,):
-        left.update(_removed_at_home_g(timeline, fate) - _removed_at_home_g(before, fate))
+    left.update(_removed_at_home_g(timeline, RETURNED) - _removed_at_home_g(before, RETURNED))
     return left & {lot.ucr for lot in before.lots if lot.place == ABOARD}
-
-
-def _left_earlier(draft: MovementDraft) -> set[str]:
-    """Return the exports of which the trip had already left goods at home, however those were booked."""
-    left_g = _removed_at_home_g(draft.before, RETURNED) + _removed_at_home_g(draft.before, LOST)
-    ucrs = (lot.ucr for lot in draft.timeline.lots)
-    return {ucr for ucr in ucrs if left_g[ucr] or draft.plan.mrn in given_up_trips(draft.working, ucr)}
 
 
 def store_open_objections(draft: MovementDraft) -> None:

@@ -272,6 +272,7 @@ WAYS_TO_STAY_AT_HOME = {
     "the truck": lambda post, _, mrn: post.do("end", KZ, mrn, {"result": "returned", **BREAKDOWN}),
     "a part": lambda post, ucr, mrn: post.do("amend", KZ, mrn, part_of(ucr) | BREAKDOWN),
     "a lower mass": lambda post, _, mrn: post.do("amend", KZ, mrn, {"mass_g": 35 * T, **BREAKDOWN}),
+    "a corrected mass": lambda post, _, mrn: post.do("amend", KZ, mrn, {"mass_g": 35 * T, "reason_code": "data_error"}),
     "a shortage": confirm_a_shortage,
 }
 
@@ -288,7 +289,43 @@ def test_a_technical_reason_does_not_hide_findings(order, news, way):
     for step in steps[::order]:
         step()
 
+    is_routine_sample = (news, order) == ("sample", -1) and way not in ("the truck", "a part")
+    assert verdict(post, post.trip(ucr, "discharged")) == ("yes" if is_routine_sample else "not_yet")
+
+
+@pytest.mark.parametrize("reason", [{"reason_code": "inspection"}, {"note": "infested bags taken off"}])
+def test_goods_that_are_taken_off_before_a_held_truck_resumes_count(reason):
+    post = MemoryPost()
+    ucr = post.declare(90)
+    mrn = post.trip(ucr, "at_border")
+    post.do("incident", KZ, mrn, {"code": "customs_hold"})
+
+    post.do("resume", KZ, mrn, {"mass_g": 35 * T, **reason})
+
     assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
+
+
+@pytest.mark.parametrize(("reason_code", "expected"), [("goods_differ", "not_yet"), ("quantity_differs", "yes")])
+def test_the_answer_to_a_scales_shortage_counts_by_its_reason(reason_code, expected):
+    post = MemoryPost()
+    ucr = post.declare(90)
+    mrn = post.trip(ucr, "at_border")
+    post.do("read", GATE, mrn, {"mass_g": 35 * T})
+
+    post.do("answer", KZ, mrn, {"findings": [1], "verdict": "confirmed", "reason_code": reason_code})
+
+    assert verdict(post, post.trip(ucr, "discharged")) == expected
+
+
+def test_a_later_statement_that_repeats_the_reason_is_no_new_objection():
+    post = MemoryPost()
+    ucr = post.declare(90)
+    mrn = turn_back(post, ucr)
+    free(post, ucr, close=True)
+
+    post.do("discharge", KZ, mrn, HEALTH)
+
+    assert verdict(post, post.trip(ucr, "discharged")) == "yes"
 
 
 @pytest.mark.parametrize("way", WAYS_TO_STAY_AT_HOME)
