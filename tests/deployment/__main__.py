@@ -58,6 +58,7 @@ def main(checks):
             if "image" in checks:
                 containers.check_image(host, report)
             if "compose" in checks:
+                containers.fit_open_files(host, report)
                 containers.check_trial(host, report)
                 containers.check_shared_storage(host, report)
     if "reboot" in checks:

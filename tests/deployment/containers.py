@@ -1,4 +1,4 @@
-"""The image, the trial network and its shared storage, with the files unchanged."""
+"""The image, the trial network and its shared storage, with the files unchanged but for one limit."""
 
 import yaml
 
@@ -50,6 +50,15 @@ def check_image(host, report):
     report("the image builds")
     host.run("docker/test-image.sh")
     report("test-image.sh passes")
+
+
+def fit_open_files(host, report):
+    """An engine that may not raise its own limit of open files cannot give a container more than that."""
+    if host.run("(ulimit -Hn 65536 2>/dev/null) && echo possible || true"):
+        return
+    limit = host.run("ulimit -Hn")
+    host.run(f"sed -i 's/nofile: 65536/nofile: {limit}/' docker/compose*.yaml")
+    report(f"this machine allows the containers only {limit} open files")
 
 
 def check_trial(host, report):
