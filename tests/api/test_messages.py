@@ -117,7 +117,7 @@ def test_a_refusal_translates_what_the_file_is_and_what_to_do():
 
 
 def test_every_text_that_the_console_translates_by_its_words_is_still_in_the_source():
-    paths = (path for folder in ("contracts", "api/bridge") for path in (ROOT / folder).rglob("*.py"))
+    paths = (path for folder in ("contracts", "api") for path in (ROOT / folder).rglob("*.py"))
     source = "".join(path.read_text(encoding="utf-8") for path in paths).lower()
 
     codes = [code.removeprefix("ledger.") for code in catalogue() if code.startswith("ledger.")]

@@ -116,8 +116,8 @@ class VerdictFollower:
         self._sent = SentVerdicts(store, output.name)
         scope = VerdictScope.load(store, output.name)
         if scope is None or scope.release != current_release():
-            # After a loss of data, the log's follower is behind the files that a folder already has.
-            newest = max(store.meta("position", 0), self._outbox.delivered_before) - 1
+            # After a loss of data, the log's follower is behind the messages that the receiver already has.
+            newest = max(store.meta("position", 0), store.meta(_LOST_BEFORE, 0)) - 1
             with store.transaction():
                 store.set_meta(f"verdicts/position/{output.name}", 0)
                 store.set_meta(f"verdicts/checked_again_at/{output.name}", newest)
@@ -135,6 +135,8 @@ class VerdictFollower:
             return False
         if store.meta(_LOST_BEFORE) == _UNKNOWN_SIZE:
             store.set_meta(_LOST_BEFORE, self._ledger.checkpoint().size)
+        if store.meta(f"verdicts/checked_again_at/{name}") == _UNKNOWN_SIZE - 1:
+            store.set_meta(f"verdicts/checked_again_at/{name}", store.meta(_LOST_BEFORE) - 1)
         scope = VerdictScope.load(store, name)
         if scope is None or first < scope.first:
             scope = VerdictScope(first, current_release())

@@ -245,9 +245,11 @@ class LedgerHolds:
                     return False
                 for trip in filter(None, map(trips.get, _mrns_in(entry.statement))):
                     await self._hold_for_alarm(entry.statement, trip, entry.block_time_ms)  # raises if one is due
-            index = await self._holds.known()
-            for trip in (each for each in trips.values() if _has_unheld_load(index, each)):
-                await self._spread(index, trip)  # raises likewise
+            index = self._holds.last_index
+            for trip in trips.values():
+                with self._unreadable.skipping(movement_key(trip.plan.mrn)):
+                    if _has_unheld_load(index, trip):
+                        await self._spread(index, trip)  # raises likewise
             size = reply.next
             self._without_holds = range(stored.size, size)
         return True

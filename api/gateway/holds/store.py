@@ -84,10 +84,15 @@ class TruckHolds:
         self._notices.put(_REVISION, Notice("holds", revision, self._clock_s(), {}))
         return revision
 
+    @property
+    def last_index(self) -> HoldIndex:
+        """The holds as they were last read. It does not wait for the storage."""
+        return self._last_read[1] if self._last_read else HoldIndex()
+
     def read(self) -> HoldIndex:
         """Compare the stored ids with those in memory, because neither a restore nor 0.13.0 sets the revision."""
         now_s = self._clock_s()
-        index = self._last_read[1] if self._last_read else HoldIndex()
+        index = self.last_index
         with self._notices._transaction():
             revision, ids = self._revision(), self._notices.senders(_HELD, now_s).keys()
             new_ids = ids - index.by_id.keys()

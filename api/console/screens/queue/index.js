@@ -62,7 +62,8 @@ import { StateBadges } from "../records/record.js";
 import { Condition } from "../reports/network.js";
 import { Alarms, Gates, isAlarm } from "./gates.js";
 import { rememberPlace } from "./place.js";
-import { hasQueue, isUrgent, work, workCount } from "./work.js";
+import { isUrgent } from "./urgency.js";
+import { hasQueue, work, workCount } from "./work.js";
 
 const SOON_S = 15 * 60;
 const WHOLE_QUEUE_REFRESH_MS = 30_000;

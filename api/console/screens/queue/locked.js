@@ -1,4 +1,4 @@
-// Calls an officer to a locked desk, which may know only since when each thing has waited.
+// Calls an officer to a locked desk, which may know that something waits, but not what.
 
 import { raiseAlert } from "../../core/alerts.js";
 import { GatewayError, get, query } from "../../core/gateway.js";
@@ -6,6 +6,7 @@ import { t } from "../../core/i18n.js";
 import { chosenPost } from "../../core/post.js";
 import { href } from "../../core/router.js";
 import { alertCount } from "../../ui/index.js";
+import { isUrgent } from "./urgency.js";
 
 const POLL_MS = 1_500;
 
@@ -14,20 +15,21 @@ const POLL_MS = 1_500;
  * @param {number} countAtLock how many things the officer knew of
  */
 export function watchWhileLocked(countAtLock) {
-  /** @type {Set<number> | null} */
+  /** @type {Set<string> | null} */
   let known = null;
   let isStopped = false;
   let timer = setTimeout(poll, POLL_MS);
   alertCount.set(countAtLock);
 
-  /** @param {{ since_ms: number, urgent: boolean }[]} alerts */
+  /** @param {{ revision: string, urgent: boolean, contract: string, state: string }[]} alerts */
   function publish(alerts) {
-    const fresh = alerts.filter(({ since_ms }) => (known ? !known.has(since_ms) : alerts.length > countAtLock));
-    known = new Set(alerts.map(({ since_ms }) => since_ms));
+    const fresh = alerts.filter(({ revision }) => (known ? !known.has(revision) : alerts.length > countAtLock));
+    known = new Set(alerts.map(({ revision }) => revision));
     alertCount.set(alerts.length);
     if (fresh.length === 0) return;
     const title = t("session.waiting", { n: alerts.length });
-    raiseAlert({ title, href: href("decide"), isUrgent: fresh.some(({ urgent }) => urgent) });
+    const hasUrgent = fresh.some(({ state, ...alert }) => isUrgent({ ...alert, summary: { state } }));
+    raiseAlert({ title, href: href("decide"), isUrgent: hasUrgent });
   }
 
   async function poll() {

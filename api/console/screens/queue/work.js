@@ -19,12 +19,11 @@ import { isAlarmFinding } from "../movement/describe.js";
 import { cachedView, profileOf, viewPath } from "../records/profiles.js";
 import { gateTitle } from "./gates.js";
 import { watchWhileLocked } from "./locked.js";
+import { isUrgent } from "./urgency.js";
 
 const POLL_MS = 1_500;
 const MAX_ITEMS_PER_CONTRACT = 100;
 const MAX_PRELOADED = 60;
-// A truck in these states blocks a lane or stands by the road.
-const STOPPED = ["held", "disputed", "overdue"];
 
 /**
  * @typedef {object} Work
@@ -42,8 +41,6 @@ export const work = new Observable({});
 export const workCount = new Observable(0);
 
 export const hasQueue = (caller) => caller.isOfficer || caller.isRegistrar || caller.roles.includes("agency");
-export const isUrgent = ({ urgent, hold, contract, summary }) =>
-  urgent || Boolean(hold) || (contract === "escort" && STOPPED.includes(summary.state));
 
 /** An alarm that needs an answer comes first, and then the trucks that are held after one. */
 function alarmRank({ hold, record }) {
@@ -209,7 +206,7 @@ let watcher = null;
 let stopLockedWatch = null;
 
 session.subscribe(({ phase, caller }) => {
-  const waiting = alertCount.value;
+  const waiting = alertCount.value - (work.value.data?.notesDue ?? 0);
   const isWatched = caller && hasQueue(caller) && phase === "active";
   if (watcher && (!isWatched || watcher.caller.id !== caller.id)) {
     watcher.stop();

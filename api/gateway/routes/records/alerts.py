@@ -1,9 +1,9 @@
-"""What a locked console may know over HTTP: since when each thing has waited for its officer, and nothing else."""
+"""What a locked console may know over HTTP: that something waits for its officer, but not what."""
 
 from __future__ import annotations
 
 import asyncio
-from contextlib import suppress
+from collections.abc import Awaitable
 from typing import Annotated
 
 from fastapi import APIRouter
@@ -12,8 +12,10 @@ from pydantic import BaseModel
 
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.routes.callers import AlertedOfficer
 from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, example, json_response, problems
+from comity._api.gateway.routes.paging import page_tag
 from comity._api.gateway.routes.records.citations import waiting_citations
 from comity._api.gateway.routes.records.gates import gates_needing_a_person
 from comity._api.gateway.routes.records.work import work_page
@@ -23,15 +25,18 @@ from comity._contracts.queries.work import LISTINGS
 
 # For each contract, and for the requests to erase.
 ALERTS_MAX = 100
+_SOURCE_TIMEOUT_S = 3
 
 router = APIRouter(tags=["records"])
 
 
 class Alert(BaseModel):
-    """Something that has waited for the officer since this time."""
+    """Something that waits. Its `revision` changes when it calls anew. Only a record has a contract and a state."""
 
-    since_ms: int
+    revision: str
     urgent: bool
+    contract: str = ""
+    state: str = ""
 
 
 class AlertList(BaseModel):
@@ -43,7 +48,7 @@ class AlertList(BaseModel):
 @router.get(
     "/v1/alerts",
     operation_id="listAlerts",
-    summary="Since when each thing has waited for an officer",
+    summary="What waits for an officer, without its details",
     description=(
         "For officers of this gateway's authority. It covers the work queue, the gates that need a person, onward "
         "declarations and requests to erase. A token whose audience ends in `/alerts` is valid for this operation "
@@ -51,7 +56,7 @@ class AlertList(BaseModel):
     ),
     response_model=AlertList,
     responses={
-        200: example({"alerts": [{"since_ms": 1_795_312_800_123, "urgent": True}]}),
+        200: example({"alerts": [{"revision": "5f2c" * 8, "urgent": False, "contract": "escort", "state": "held"}]}),
         **problems(
             "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
         ),
@@ -59,16 +64,23 @@ class AlertList(BaseModel):
 )
 async def list_alerts(gateway: GatewayDep, caller: AlertedOfficer, post: Annotated[str, POST_QUERY] = "") -> Response:
     post = await checked_post(gateway, post)
-    queues = await asyncio.gather(*(_of_work(gateway, caller, contract, post) for contract in LISTINGS))
-    alerts = [alert for queue in queues for alert in queue]
-    # These need the gateway's storage or another border's files, whose failure must not silence the trucks.
-    with suppress(Problem):
-        alerts += await _of_gates(gateway, post)
-    with suppress(Problem):
-        alerts += await _of_citations(gateway)
-    with suppress(Problem):
-        alerts += await _of_erasures(gateway, caller)
+    sources = [_of_work(gateway, caller, contract, post) for contract in LISTINGS]
+    sources += map(_unless_failing, (_of_gates(gateway, post), _of_citations(gateway), _of_erasures(gateway, caller)))
+    alerts = [alert for found in await asyncio.gather(*sources) for alert in found]
     return json_response(AlertList(alerts=alerts).model_dump(), 200, NO_STORE)
+
+
+async def _unless_failing(source: Awaitable[list[Alert]]) -> list[Alert]:
+    """A source that needs the gateway's storage or another border's files must not silence the trucks."""
+    try:
+        return await asyncio.wait_for(source, _SOURCE_TIMEOUT_S)
+    except Problem, StorageUnavailable, TimeoutError:
+        return []
+
+
+def _revision(gateway: Gateway, **facts: object) -> str:
+    """The digest is keyed, so that nobody can test a guess of the facts."""
+    return page_tag([facts], None, "alerts", gateway.cursors).strip('"')
 
 
 async def _of_work(gateway: Gateway, caller: Principal, contract: str, post: str) -> list[Alert]:
@@ -76,19 +88,29 @@ async def _of_work(gateway: Gateway, caller: Principal, contract: str, post: str
     after: str | None = ""
     while after is not None and len(alerts) < ALERTS_MAX:
         rows, after = await work_page(gateway, caller, contract, post, after, ALERTS_MAX, needs_me=True)
-        alerts += [Alert(since_ms=row["since_ms"], urgent=row["urgent"] or bool(row.get("hold"))) for row in rows]
+        for row in rows:
+            state, is_urgent = row["summary"]["state"], row["urgent"] or bool(row.get("hold"))
+            tasks = [(task["event"], task["reason"]) for task in row["tasks"] if task["mine"]]
+            revision = _revision(gateway, key=row["key"], state=state, tasks=tasks, is_urgent=is_urgent)
+            alerts.append(Alert(revision=revision, urgent=is_urgent, contract=contract, state=state))
     return alerts
 
 
 async def _of_gates(gateway: Gateway, post: str) -> list[Alert]:
-    return [Alert(since_ms=gate["since_ms"], urgent=True) for gate in await gates_needing_a_person(gateway, post)]
+    fields = ("terminal", "lane", "device", "why", "since_ms")
+    return [
+        Alert(revision=_revision(gateway, gate=[gate.get(name) for name in fields]), urgent=True)
+        for gate in await gates_needing_a_person(gateway, post)
+    ]
 
 
 async def _of_citations(gateway: Gateway) -> list[Alert]:
-    waiting = await waiting_citations(gateway)
-    return [Alert(since_ms=each.record.lodged_ms, urgent=each.result != "not_checked") for each in waiting]
+    return [
+        Alert(revision=_revision(gateway, citation=each.digest.hex()), urgent=each.result != "not_checked")
+        for each in await waiting_citations(gateway)
+    ]
 
 
 async def _of_erasures(gateway: Gateway, caller: Principal) -> list[Alert]:
     requests, _ = await gateway.erasing.page(caller, "", 0, ALERTS_MAX, open_only=True)
-    return [Alert(since_ms=each.at_s * 1000, urgent=False) for each in requests]
+    return [Alert(revision=_revision(gateway, erasure=each.number), urgent=False) for each in requests]

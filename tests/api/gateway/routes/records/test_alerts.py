@@ -1,9 +1,13 @@
 """A locked console learns that something waits, and its tokens open nothing else."""
 
+from unittest import mock
+
 import pytest
 
 from comity._api.gateway.access.audiences import PUBLIC
+from comity._api.gateway.files.storage.interfaces import DATABASE, StorageUnavailable
 from comity._api.gateway.server.http import ALL_ROUTES
+from comity._api.gateway.trucks.gate_alerts import GateAlerts
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ
@@ -19,20 +23,32 @@ def gateway():
         yield gateway
 
 
-def test_a_stopped_truck_and_a_gate_show_only_as_times(gateway):
+def alerts_of(gateway):
+    return {each.pop("revision"): each for each in gateway.ask("alerts", audience=FOR_ALERTS)["alerts"]}
+
+
+def test_a_stopped_truck_and_a_gate_show_without_their_details(gateway):
     post = gateway.border
     mrn = post.trip(post.declare(30), "started")
-    before = gateway.ask("alerts", audience=FOR_ALERTS)["alerts"]
+    before = alerts_of(gateway)
 
-    post.do("incident", KZ, mrn, {"code": "customs_hold"})
+    post.do("incident", KZ, mrn, {"code": "accident"})
     gateway.ask("gates/2", GATE, "PUT", json=NEED)
 
-    (stopped,) = gateway.ask("work?contract=escort")["work"]
-    after = gateway.ask("alerts", audience=FOR_ALERTS)["alerts"]
-    assert [each for each in after if each not in before] == [
-        {"since_ms": stopped["since_ms"], "urgent": True},
-        {"since_ms": 5, "urgent": True},
+    assert [each for revision, each in alerts_of(gateway).items() if revision not in before] == [
+        {"urgent": False, "contract": "escort", "state": "held"},
+        {"urgent": True, "contract": "", "state": ""},
     ]
+
+
+def test_a_failing_storage_does_not_silence_a_stopped_truck(gateway):
+    post = gateway.border
+    post.do("incident", KZ, post.trip(post.declare(30), "started"), {"code": "accident"})
+
+    with mock.patch.object(GateAlerts, "rows", side_effect=StorageUnavailable(DATABASE, "down")):
+        alerts = alerts_of(gateway)
+
+    assert "held" in [each["state"] for each in alerts.values()]
 
 
 def test_a_token_for_alerts_opens_no_other_operation_even_after_it_was_accepted(gateway):
