@@ -20,7 +20,6 @@ import re
 import subprocess
 import sys
 import sysconfig
-import venv
 import zipfile
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -155,10 +154,12 @@ def _create_environment(environment: Path) -> None:
         return
     folders = (sysconfig.get_config_var("WHEEL_PKG_DIR"), Path(sysconfig.get_path("stdlib"), "ensurepip/_bundled"))
     wheels = [wheel for folder in folders if folder for wheel in sorted(Path(folder).glob("pip-*.whl"))]
+    # A version manager links to Python from a home folder, which the accounts of services cannot enter.
+    create = [os.path.realpath(sys.executable), "-m", "venv"]
     if not wheels:
-        _run([sys.executable, "-m", "venv", environment])  # which also says what to install, if pip is missing
+        _run([*create, environment])  # which also says what to install, if pip is missing
         return
-    venv.create(environment, symlinks=True)
+    _run([*create, "--without-pip", environment])
     with zipfile.ZipFile(wheels[0]) as wheel:
         wheel.extractall(sysconfig.get_path("purelib", "venv", {"base": str(environment)}))
     script.write_text('#!/bin/sh\nexec "$(dirname "$0")/python" -m pip "$@"\n')
