@@ -32,8 +32,8 @@ A refusal may name a truck that has yet to cross. Its load must then stay togeth
 it behind. If the goods are taken off, they can be put back only with at least their recorded mass.
 
 While the importing side examines an import, the trucks that it has assigned to that import are "not yet" in order. If
-it has assigned none, that applies to all the export's trucks. In a lot, the connector still takes their
-[routine steps](docs/reference/routine-steps.md), so that one examination does not stop them all.
+it has assigned none, that applies to all the export's trucks. If the export has several trucks, the connector still
+takes [routine steps](docs/reference/routine-steps.md) for each, so that one examination does not stop them all.
 
 An import may ask for [a procedure that is no release](docs/reference/declarations.md#the-procedure-of-an-import), such
 as a warehouse or a destruction. Once customs approve that, it affects the trucks that the import names, or all if it

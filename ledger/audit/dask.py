@@ -11,7 +11,7 @@ before the audit begins; work sent to one that joined later is redone locally.
 
 To spread an audit over several machines, install the extra `dask`, and give a Dask scheduler's address as
 `--dask ADDRESS`. Its workers must run the same release. Your machine sends them the saved states, and itself executes
-the blocks that have no saved state. For those blocks, local processes (`--jobs`) are usually faster.
+the blocks that have no saved state. If the archive has no saved states, use `--jobs` instead of Dask.
 
 **Use your own machines on a closed network.** A worker can forge its results, and anyone who reaches a Dask port can
 run code. Start the scheduler and the workers with `--host` and `--dashboard-address 127.0.0.1:0`.

@@ -12,9 +12,9 @@ you need to disclose a field later: `.openings` before it uploads anything, and 
 | an officer ends a control | `correct=REASON, version=N` | `--correct`, `--version` | `control_result` |
 | an officer corrects after release | the same | the same | `correct` |
 
-`attach` takes a list of files, such as invoices, which are sealed for customs. A new version replaces the whole
-content, so repeat its `overrides` and files.
-It [keeps sealed](docs/reference/sealed-data.md#what-a-new-version-seals) what the present version seals.
+The argument `attach` takes a list of files, such as invoices, which are sealed for customs. A new version replaces the
+whole content, so pass those files again, and any fields that you set with the argument `overrides`. A field that is
+sealed now [stays sealed](docs/reference/sealed-data.md#what-a-new-version-seals).
 Each warning of [the checks](docs/reference/sealed-data.md#what-is-checked-before-signing) is a `UsageWarning`.
 
 Repeating a call of `lodge` is safe, also from several workers at once: each gets the first result. The call raises

@@ -20,7 +20,7 @@ truck could be lost in that way, so set all readers to repeat their readings.
 Two trucks can weigh the same. So after a *gap* in its observation, the lane no longer assumes that the same truck is
 there. A gap is a restart, a loss of the scale, or a fall of the load by 2 t. The lane then triggers its cameras, and
 does nothing until one reads the truck again, or an officer identifies it. If the new reading is another open movement's
-plate, however similar, a new visit begins.
+plate, however similar, a new visit begins. Otherwise the visit keeps its readings.
 """
 
 from __future__ import annotations
