@@ -19,7 +19,7 @@ jobs:
       image: python:3.14-bookworm
       # Tests make namespaces and mount disks of their own, and need an init process that reaps what they kill.
       options: --privileged --init --shm-size 2g
-    # This container has no engine, so the part `containers` runs under emulation.
+    # This container has no engine, so the part `containers` first builds one and its images.
     timeout-minutes: ${{ endsWith(inputs.arguments, 'containers') && 150 || 45 }}
     steps:
       - uses: actions/checkout@v4
