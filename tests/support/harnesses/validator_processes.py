@@ -40,6 +40,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkV
 from tests.support import waiting
 from tests.support.nodes.older_founding import rewrite_as_older
 from tests.support.nodes.second_gateway import with_second_gateway
+from tests.support.paths import ROOT
 from tests.support.plugins import contained_errors
 from tests.support.releases.unpacking import RELEASE_PYTHON
 from tests.support.waiting import PATIENCE_S
@@ -84,7 +85,7 @@ def sources_in(program: Path | None) -> dict[str, Any]:
     if program is None:
         return {}
     options = {"cwd": program, "env": os.environ | {"PYTHONPATH": str(program)}}
-    if RELEASE_PYTHON:
+    if RELEASE_PYTHON and program != ROOT:
         # Python would otherwise look for its libraries beside the first word of the command.
         options["env"]["PYTHONEXECUTABLE"] = options["executable"] = RELEASE_PYTHON
     return options
