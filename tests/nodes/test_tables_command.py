@@ -136,6 +136,7 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"verdict.{name}" for name in ("yes", "not_yet", "no", "not_shown")}
     names |= {f"comparison.{name}" for name in ("usual", "too_few_trips", "too_few_carriers")}
     names |= {f"uncompared.{name}" for name in REASONS}
+    names |= {"title", "an_archive", "statements", "seconds", "days_hours"}  # the released `ReportWords` offers these
     assert {f"audit_report.{name}" for name in names} == set(catalogue("audit"))
     for check in AuditCheck:
         assert catalogue()[f"audit_report.check.{check.name.lower()}"][0] == check.sentence.replace("`", "")
