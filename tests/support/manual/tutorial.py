@@ -41,6 +41,8 @@ def is_shown(printed, shown):
     """
     if "signing as" not in shown:
         printed = re.sub(r"(?m)^signing as .*\n", "", printed)
+    # A command reports its progress only on a machine that is slow enough.
+    printed = re.sub(r"(?m)^[\w ]+: [\d,]+ of [\d,]+, [\d,.]+/s.*\n", "", printed)
     lines = _VARYING.sub("?", shown).splitlines(keepends=True)
     pattern = "".join(r"(?:.*\n)+" if line == "...\n" else re.escape(line).replace("…", ".*") for line in lines)
     return re.fullmatch(pattern, _VARYING.sub("?", printed)) is not None
