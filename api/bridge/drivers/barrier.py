@@ -87,7 +87,7 @@ class OpcUaBarrier:
                 position = await find_node(client, self.opened_node) if self.opened_node else None
                 may_have_opened = True
                 try:
-                    await command.write_value(value)
+                    await command.write_data_value(value)
                 except Exception as error:
                     may_have_opened = not is_refusal(error)
                     raise

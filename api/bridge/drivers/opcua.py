@@ -106,13 +106,15 @@ async def session(url: str, access: OpcUaAccess | None, timeout_s: float) -> Asy
 
 async def find_node(client: Any, node_id: str) -> Any:
     """Return a node of a connected client. Raises ValueError if the server lacks the namespace."""
+    from asyncua.ua import NodeId
+
     found = _match_node_id(node_id)
     if found is None or found["uri"] is None:
-        return client.get_node(node_id)
+        return client.get_node(NodeId.from_string(node_id))
     namespaces = await client.get_namespace_array()
     for uri in (found["uri"], unquote(found["uri"])):
         if uri in namespaces:
-            return client.get_node(f"ns={namespaces.index(uri)};{found['id']}")
+            return client.get_node(NodeId.from_string(f"ns={namespaces.index(uri)};{found['id']}"))
     raise ValueError(f"has no namespace {found['uri']}, only {', '.join(namespaces)}")
 
 

@@ -18,7 +18,7 @@ async def open_barrier(write_status="", readings=(True,), rise_timeout_s=0):
         status = ua.StatusCode(getattr(ua.StatusCodes, reading if isinstance(reading, str) else "Good"))
         return [ua.DataValue(ua.Variant.from_python(bool(reading)), status)]
 
-    node = SimpleNamespace(write_value=mock.AsyncMock(side_effect=[answer(write_status or None)]))
+    node = SimpleNamespace(write_data_value=mock.AsyncMock(side_effect=[answer(write_status or None)]))
     client = SimpleNamespace(
         get_node=lambda _: node, read_attributes=mock.AsyncMock(side_effect=map(data_values, readings))
     )

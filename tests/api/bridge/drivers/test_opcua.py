@@ -69,7 +69,9 @@ async def controller(folder: Path) -> AsyncIterator[tuple[str, dict[str, Any]]]:
     index = await server.register_namespace(NAMESPACE)
     nodes = {}
     for name, value in (("Open", False), ("IsOpen", False), ("Weight", 33_400.0)):
-        nodes[name] = await server.nodes.objects.add_variable(ua.NodeId(name, index), name, value)
+        node_id, browse_name = ua.NodeId(name, index), ua.QualifiedName(name, index)
+        variant = ua.Variant.from_python(value)
+        nodes[name] = await server.nodes.objects.add_variable_with_id(node_id, browse_name, variant)
     await nodes["Open"].set_writable()
     service = server.iserver.attribute_service
     write = service.write

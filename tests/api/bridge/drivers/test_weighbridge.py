@@ -98,7 +98,7 @@ async def test_a_real_server_gives_stable_masses_and_opens_a_barrier() -> None:
         assert masses == [38_420_000, 0, 38_420_000]
 
         await OpcUaBarrier(server.url, server.barrier).open()
-        assert await server.server.get_node(server.barrier).read_value() is True
+        assert await server.server.get_node(ua.NodeId.from_string(server.barrier)).read_value() is True
         assert await try_weighbridge(source) == ""
         assert "BadNodeIdUnknown" in await try_weighbridge(OpcUaSource(server.url, "ns=2;s=nothing"))
 
