@@ -50,6 +50,7 @@ _AT_UPPER_LIMIT: Final = 0x0600
 _CONSTANT: Final = 0x0700
 _HINTS: Final = {
     "No matching endpoints": "set `security` and `security_mode` to what the server offers",
+    "BadSecurityPolicyRejected": "set `security` and `security_mode` to what the server offers",
     "BadUserAccessDenied": "check `username` and `password_file`",
     "BadIdentityToken": "check `username` and `password_file`",
     "BadSecurityChecksFailed": "the server must trust `certificate`, and `server_certificate` must be its own",
