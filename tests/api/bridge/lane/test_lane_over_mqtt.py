@@ -138,9 +138,10 @@ async def lane(file: Path, link: ScriptedLink, monkeypatch: pytest.MonkeyPatch) 
 async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, confirms: bool
 ) -> None:
-    async def weigh(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        writer.write(b"ST,GS,+%07dkg\r\n" % (c.MASS // 1000))
-        await writer.drain()
+    async def weigh(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with contextlib.closing(writer):
+            writer.write(b"ST,GS,+%07dkg\r\n" % (c.MASS // 1000))
+            await reader.read()  # an indicator stays connected
 
     indicator = await asyncio.start_server(weigh, "127.0.0.1", 0)
     port = indicator.sockets[0].getsockname()[1]
