@@ -49,7 +49,7 @@ def modules_that_call(*names):
 def test_the_table_has_every_caller_and_each_goes_through_prepare():
     callers = {module for module, _ in CALLERS.values()}
     assert modules_that_call("seal_content") == {f"{FOLDER}/lodging.py"}
-    assert modules_that_call("seal_prepared") == {f"{FOLDER}/lodging.py", *callers}
+    assert modules_that_call("seal_prepared") == callers
     readers = {f"{FOLDER}/importing.py", "api/client/sdk/declaration_sources.py"}
     assert modules_that_call("prepare") >= callers | readers
 
