@@ -79,6 +79,16 @@ test("a photo outlasts every failure, and a refused one stays until it is discar
   }
 });
 
+test("a statement's content is stored until it is final, and no longer", async () => {
+  const unconfirmed = (_, url) =>
+    url.searchParams.get("wait") === "final" ? reply({ status: 502, body: "" }) : recorded();
+  const entry = await sent(unconfirmed);
+  assert.deepEqual([entry().state, entry().raw], ["recorded", "escort.holdM"]);
+  globalThis.fetch = async () => recorded();
+  await rounds(1);
+  assert.deepEqual([entry().state, entry().raw.length], ["final", 0]);
+});
+
 test("an early statement is refused after an hour, and is kept however old it is", async (context) => {
   const entry = await sent(() => reply(vectors.find(({ verdict }) => verdict === "too early")));
   const later_ms = Date.now() + 30 * 24 * 3600e3;

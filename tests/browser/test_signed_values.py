@@ -22,7 +22,6 @@ GOODS = (
     "1204009000\tLinseed\tKZ\t12000\t12060\t12\tt\t240\t6000\t1204000000\n"
     "1206009900\tSunflower seeds\tRussia\t11900.5\t11950\t\t\t238\t6900.55\t\n"
 )
-LAST_SIGNED = "() => import('./core/outbox.js').then(({ outbox }) => [...outbox.value[0].raw])"
 
 
 def spellings(name, value, files):
@@ -59,9 +58,10 @@ def sign_what_is_shown(page, corridor, *also, files=()):
     for text in also:
         expect(page.locator(".review")).to_contain_text(text)
     shown = " ".join(page.inner_text(".review").split())
-    page.click("[data-sign]")
+    with page.expect_request(re.compile(r"/v1/statements\?wait=committed")) as sent:
+        page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
-    statement = parse_statement(bytes(page.evaluate(LAST_SIGNED)))
+    statement = parse_statement(sent.value.post_data_buffer)
     payload = dict(statement.payload)
     if "content" in payload:
         assert "value" not in payload["content"], "the prices are sealed"

@@ -19,7 +19,7 @@ import { readAll, remove, write } from "./store.js";
  *
  * @typedef {object} OutboxEntry
  * @property {string} id
- * @property {Uint8Array<ArrayBuffer>} raw
+ * @property {Uint8Array<ArrayBuffer>} raw empty once the statement is final
  * @property {string} kind
  * @property {string} subject
  * @property {string} by
@@ -199,7 +199,10 @@ async function record(entry) {
 async function confirm(entry) {
   if (entry.state !== "recorded") return;
   const response = await request(`v1/statements?wait=final&timeout_ms=${FINAL_TIMEOUT_MS}`, posting(entry));
-  if (response.status === 200) await save(entry, { state: "final", index: (await orAway(response.json())).index });
+  if (response.status !== 200) return;
+  const { index } = await orAway(response.json());
+  // The entry stays for its signer's list, but its content must not stay readable on a shared computer.
+  await save(entry, { state: "final", index, raw: new Uint8Array() });
 }
 
 /**
