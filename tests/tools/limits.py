@@ -77,6 +77,7 @@ SUBJECTS: dict[str, str] = {
     "holds of one side": "api.gateway.holds.store",
     "declared weather": "contracts.weather.record",
     "a lane's report of a stop": "contracts.escort.lane_steps",
+    "alerts of a locked console": "api.gateway.routes.records.alerts",
     "reports of gates": "api.gateway.trucks.gate_alerts api.gateway.routes.records.gates",
     "photo and telemetry": "api.documents.attachments.kinds contracts.escort.telemetry:MAX_TELEMETRY_BYTES",
     "attached document": "api.documents.attachments.documents",

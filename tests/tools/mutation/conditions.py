@@ -60,7 +60,7 @@ def _functions(parent):
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
             yield node
         elif isinstance(node, ast.Lambda):
-            yield ast.FunctionDef(name="lambda", body=[node.body], returns=None)
+            yield ast.FunctionDef(name="lambda", args=node.args, body=[node.body], returns=None)
         else:
             yield from _functions(node)
 
