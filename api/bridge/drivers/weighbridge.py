@@ -288,7 +288,8 @@ class Weighbridge:
             current = await weight.read_value()  # fail now if the node does not exist
             parts = {str((await each.read_browse_name()).Name): each for each in await weight.get_properties()}
             if source.value not in parts and not isinstance(current, int | float):
-                await client.load_data_type_definitions()  # the mass is only a field of the structured value
+                # The mass is only a field of a structure, whose layout may have changed since the last connection.
+                await client.load_data_type_definitions(overwrite_existing=True)
             self._log_status("connected")
             while True:
                 weighing = await _read_weighing(client, weight, parts, source.value)
