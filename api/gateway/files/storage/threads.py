@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -32,32 +33,32 @@ class _ThreadPool:
         self._size = size
         self._part = part
         self._executor = ThreadPoolExecutor(size, name)
-        # Each running call has an event, which is set if the call times out.
-        self._running: set[threading.Event] = set()
+        # The deadline of each busy thread's call. It holds even if the caller has stopped waiting earlier.
+        self._deadlines_s: dict[int, float] = {}
 
     async def run[T](self, call: Callable[[], T], timeout_s: float) -> T:
-        overdue_calls = sum(each.is_set() for each in self._running.copy())
+        now_s = time.monotonic()
+        overdue_calls = sum(deadline_s <= now_s for deadline_s in self._deadlines_s.copy().values())
         if overdue_calls >= self._size:
             raise StorageUnavailable(self._part, "it has not answered earlier calls")
-        timed_out = threading.Event()
         limit = asyncio.timeout(timeout_s)
         try:
             async with limit:
-                return await asyncio.get_running_loop().run_in_executor(self._executor, self._track, call, timed_out)
+                loop = asyncio.get_running_loop()
+                return await loop.run_in_executor(self._executor, self._track, call, now_s + timeout_s)
         except TimeoutError as error:
             if not limit.expired():
                 raise
-            timed_out.set()
             reason = f"no answer within {timeout_s:g} s"
             log.error("storage_unavailable", part=self._part, threads=self._name, error=reason)
             raise StorageUnavailable(self._part, reason) from error
 
-    def _track[T](self, call: Callable[[], T], timed_out: threading.Event) -> T:
-        self._running.add(timed_out)
+    def _track[T](self, call: Callable[[], T], deadline_s: float) -> T:
+        self._deadlines_s[threading.get_ident()] = deadline_s
         try:
             return call()
         finally:
-            self._running.remove(timed_out)
+            del self._deadlines_s[threading.get_ident()]
 
 
 _database_threads = _ThreadPool("database", MAX_THREADS, "storage")
