@@ -91,7 +91,8 @@ async def _of_work(gateway: Gateway, caller: Principal, contract: str, post: str
         for row in rows:
             state, is_urgent = row["summary"]["state"], row["urgent"] or bool(row.get("hold"))
             tasks = [(task["event"], task["reason"]) for task in row["tasks"] if task["mine"]]
-            revision = _revision(gateway, key=row["key"], state=state, tasks=tasks, is_urgent=is_urgent)
+            since_ms = row["summary"].get("since_ms")
+            revision = _revision(gateway, key=row["key"], state=[state, since_ms], tasks=tasks, is_urgent=is_urgent)
             alerts.append(Alert(revision=revision, urgent=is_urgent, contract=contract, state=state))
     return alerts
 

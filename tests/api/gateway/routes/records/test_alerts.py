@@ -41,6 +41,18 @@ def test_a_stopped_truck_and_a_gate_show_without_their_details(gateway):
     ]
 
 
+def test_a_truck_that_is_stopped_again_calls_again(gateway):
+    post = gateway.border
+    mrn = post.trip(post.declare(30), "started")
+    post.do("incident", KZ, mrn, {"code": "accident"})
+    before = alerts_of(gateway)
+
+    post.do("resume", KZ, mrn)
+    post.do("incident", KZ, mrn, {"code": "accident"})
+
+    assert [each["state"] for revision, each in alerts_of(gateway).items() if revision not in before] == ["held"]
+
+
 def test_a_failing_storage_does_not_silence_a_stopped_truck(gateway):
     post = gateway.border
     post.do("incident", KZ, post.trip(post.declare(30), "started"), {"code": "accident"})
