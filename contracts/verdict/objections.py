@@ -15,7 +15,8 @@ task. No barrier shuts for this doubt.
 
 A trip that is given up with the reason `vehicle_fault`, `equipment_fault`, `outage`, `data_error` or `checked` is no
 objection. Neither is a lower mass with one of those reasons, `natural_change` or `quantity_differs`. But both count if
-the trip awaits a laboratory then, or ever has findings. A satisfactory result frees no truck.
+the trip awaits a laboratory then, or ever has findings. A trip that has not started counts only if it has findings, and
+is cancelled or then made lighter. A satisfactory result frees no truck.
 """
 
 from __future__ import annotations

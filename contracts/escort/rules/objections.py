@@ -6,19 +6,20 @@ the latest objection itself, where no holder can strip it. The verdict reads ref
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator
 
 from comity._contracts.declaration import objections
 from comity._contracts.declaration.given_up_trips import given_up_trips
 from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.required_documents import declared_goods, direction_of
+from comity._contracts.escort import record as states
 from comity._contracts.escort.account import last_handover
 from comity._contracts.escort.additions import RECORDED_PREDECESSOR, OpenObjection
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.second_source import is_report
-from comity._contracts.escort.timeline import ABOARD, LOST, MISREAD, PLANNED, RETURNED, TAKEN_OFF, Timeline
+from comity._contracts.escort.rules.shortages import removed_at_home_g, stored_shortages_g, update_shortages
+from comity._contracts.escort.timeline import ABOARD, MISREAD, PLANNED, RETURNED, TAKEN_OFF, Timeline
 from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.official_documents.coverage import Matcher
 from comity._contracts.official_documents.indexes import ISSUED_KEY
@@ -36,22 +37,31 @@ _TECHNICAL_REASONS = ("vehicle_fault", "equipment_fault", "outage", "data_error"
 # These explain a lower mass without anybody having taken goods off.
 _SHORTAGE_REASONS = ("natural_change", "quantity_differs")
 _AWAITED_SAMPLE = ("laboratory", "pending")
+_STEPS_HOME = (StepKind.CANCELLED, StepKind.HANDOVER_REFUSED, StepKind.SENT_BACK, StepKind.RETURNED)
 
 
 def record_returned_goods(draft: MovementDraft) -> None:
     """Record an objection for each export whose goods stay at home while something speaks against them."""
-    reason_code = next((each for each in draft.reason_codes if each not in _TECHNICAL_REASONS), None)
+    # Plans and loads change every day before the start, and the importing side has not seen the truck yet.
+    if draft.before.phase == PLANNED and not _findings(draft.timeline):
+        return
+    reason_code = _gravest_reason(draft)
     is_turned_away = any(what == StepKind.HANDOVER_REFUSED for what, _ in draft.new_steps)
     kind = objections.TURNED_AWAY if is_turned_away else objections.SENT_HOME
-    for ucr in sorted(_left_with_cause(draft, reason_code) | _left_before_bad_news(draft)):
+    left_earlier = _left_before_bad_news(draft)  # this needs the shortages from before the statement
+    newly_short = update_shortages(draft)
+    for ucr in sorted(left_earlier | _left_with_cause(draft, reason_code, newly_short)):
         objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code or "")
 
 
-def _left_with_cause(draft: MovementDraft, reason_code: str | None) -> set[str]:
-    """Return the exports whose goods stay at home now. The code is None if technical, and empty for words alone."""
-    # Plans change every day, and the importing side has not seen a truck that never started.
-    if draft.before.phase == PLANNED:
-        return set()
+def _gravest_reason(draft: MovementDraft) -> str | None:
+    """Return the gravest of the signers' reason codes. It is None if all are technical, and empty for words alone."""
+    codes = (each for each in draft.reason_codes if each not in _TECHNICAL_REASONS)
+    return min(codes, key=lambda code: (code in _SHORTAGE_REASONS, not code), default=None)
+
+
+def _left_with_cause(draft: MovementDraft, reason_code: str | None, newly_short: set[str]) -> set[str]:
+    """Return the exports whose goods stay at home now."""
     has_bad_news = bool(_findings(draft.timeline) or _awaited_samples(draft.timeline))
     if reason_code is None and not has_bad_news:
         return set()
@@ -59,10 +69,10 @@ def _left_with_cause(draft: MovementDraft, reason_code: str | None) -> set[str]:
     is_adverse = reason_code is not None and reason_code not in _SHORTAGE_REASONS
     # An officer who takes goods off may state only the new mass, which a scale may have shown first.
     states_mass = draft.event in ("amend", "resume") and "mass_g" in draft.payload and not draft.has_crossed
-    if is_adverse and states_mass:
-        ucrs.update(_shortages_g(draft.timeline))
-    elif has_bad_news or (is_adverse and reason_code):
-        ucrs.update(_shortages_g(draft.timeline) - _shortages_g(draft.before))
+    if is_adverse and states_mass and any(draft.reason):
+        ucrs.update(stored_shortages_g(draft, draft.timeline))
+    elif has_bad_news or (is_adverse and (reason_code or states_mass)):
+        ucrs.update(newly_short)
     return ucrs
 
 
@@ -72,11 +82,14 @@ def _left_before_bad_news(draft: MovementDraft) -> set[str]:
     has_new_findings = not _findings(timeline) <= _findings(before)
     if not has_new_findings and _awaited_samples(timeline) <= _awaited_samples(before):
         return set()
-    left_g = _removed_at_home_g(before, RETURNED)
+    ucrs = {lot.ucr for lot in timeline.lots}
+    is_cancelled = before.milestone == states.REFUSED
+    if is_cancelled and has_new_findings:
+        return ucrs
+    left_g = removed_at_home_g(before, RETURNED)
     # Grain that has dried on the way is sampled like any other, so a shortage counts only with findings.
     if has_new_findings:
-        left_g += _shortages_g(before)
-    ucrs = (lot.ucr for lot in timeline.lots)
+        left_g += stored_shortages_g(draft, before)
     return {ucr for ucr in ucrs if left_g[ucr] or draft.plan.mrn in given_up_trips(draft.working, ucr)}
 
 
@@ -92,39 +105,18 @@ def _awaited_samples(timeline: Timeline) -> set[bytes]:
     return {each.statement for each in timeline.notes if (each.kind, each.status) == _AWAITED_SAMPLE}
 
 
-def _shortages_g(timeline: Timeline) -> Counter[str]:
-    """Return what each export has lost at home. A mass that was corrected after the start may concern any of them."""
-    starts_ms = [step.recorded_ms for step in timeline.steps if step.what == StepKind.STARTED and not step.void]
-    corrected_g = sum(
-        max(0, old - new)
-        for each in timeline.amendments
-        if each.reason_code == "data_error" and starts_ms and each.recorded_ms >= starts_ms[-1]
-        for name, old, new in each.changes
-        if name == "goods_g" and old is not None and new is not None
-    )
-    return _removed_at_home_g(timeline, LOST) + Counter({lot.ucr: corrected_g for lot in timeline.lots})
-
-
-def _removed_at_home_g(timeline: Timeline, fate: str) -> Counter[str]:
-    masses_g: Counter[str] = Counter()
-    for each in timeline.supplement.removed:
-        if each.fate == fate and not each.abroad:
-            masses_g[each.ucr] += each.mass_g
-    return masses_g
-
-
 def _sent_home(draft: MovementDraft) -> set[str]:
     """Return the exports whose goods the statement turns away, sends home or takes off."""
     before, timeline = draft.before, draft.timeline
     steps = {what for what, _ in draft.new_steps}
     # An incident or a ruling that aborts a trip says that its goods are destroyed or lost.
     is_aborted_at_home = StepKind.ABORTED in steps and not draft.has_crossed and draft.event not in ("incident", "rule")
-    if is_aborted_at_home or not steps.isdisjoint((StepKind.HANDOVER_REFUSED, StepKind.SENT_BACK, StepKind.RETURNED)):
+    if is_aborted_at_home or not steps.isdisjoint(_STEPS_HOME):
         return {lot.ucr for lot in (*before.lots, *timeline.lots) if lot.place == ABOARD}
     if timeline.lots is before.lots and timeline.supplement is before.supplement:
         return set()
     left = {lot.ucr for lot in timeline.lots if lot.place == TAKEN_OFF}
-    left.update(_removed_at_home_g(timeline, RETURNED) - _removed_at_home_g(before, RETURNED))
+    left.update(removed_at_home_g(timeline, RETURNED) - removed_at_home_g(before, RETURNED))
     return left & {lot.ucr for lot in before.lots if lot.place == ABOARD}
 
 

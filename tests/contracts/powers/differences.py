@@ -26,7 +26,7 @@ from tests.support.harnesses.memory_post import T, present
 
 SUCCESSORS = {"escort": (11, 12), "declaration": (6, 7)}
 # No verdict reads these rows. `tests/contracts/lots` has their model.
-_BOOKKEEPING = ("contract/", "objections/", "documents/objected/", "sealed_number/")
+_BOOKKEEPING = ("contract/", "shortages/", "objections/", "documents/objected/", "sealed_number/")
 
 
 class Side(NamedTuple):
