@@ -17,9 +17,10 @@ from comity._contracts.escort.account import last_handover
 from comity._contracts.escort.additions import RECORDED_PREDECESSOR, OpenObjection
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.kinds import StepKind
+from comity._contracts.escort.rules.second_attempts import is_before_start
 from comity._contracts.escort.rules.second_source import is_report
 from comity._contracts.escort.rules.shortages import removed_at_home_g, stored_shortages_g, update_shortages
-from comity._contracts.escort.timeline import ABOARD, MISREAD, PLANNED, RETURNED, TAKEN_OFF, Timeline
+from comity._contracts.escort.timeline import ABOARD, MISREAD, RETURNED, TAKEN_OFF, Timeline
 from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.official_documents.coverage import Matcher
 from comity._contracts.official_documents.indexes import ISSUED_KEY
@@ -42,14 +43,15 @@ _STEPS_HOME = (StepKind.CANCELLED, StepKind.HANDOVER_REFUSED, StepKind.SENT_BACK
 
 def record_returned_goods(draft: MovementDraft) -> None:
     """Record an objection for each export whose goods stay at home while something speaks against them."""
-    # Plans and loads change every day before the start, and the importing side has not seen the truck yet.
-    if draft.before.phase == PLANNED and not _findings(draft.timeline):
+    has_findings = bool(_findings(draft.timeline))
+    if is_before_start(draft) and not has_findings:
         return
     reason_code = _gravest_reason(draft)
     is_turned_away = any(what == StepKind.HANDOVER_REFUSED for what, _ in draft.new_steps)
     kind = objections.TURNED_AWAY if is_turned_away else objections.SENT_HOME
     left_earlier = _left_before_bad_news(draft)  # this needs the shortages from before the statement
-    newly_short = update_shortages(draft)
+    has_adverse_code = reason_code not in (None, "", *_SHORTAGE_REASONS)
+    newly_short = update_shortages(draft, trusts_estimate=has_findings or has_adverse_code)
     for ucr in sorted(left_earlier | _left_with_cause(draft, reason_code, newly_short)):
         objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code or "")
 

@@ -58,6 +58,11 @@ def follow_goods(draft: MovementDraft) -> None:
             store_given_up_trips(draft.working, ucr, successors)
 
 
+def is_before_start(draft: MovementDraft) -> bool:
+    """Plans change every day, and the importing side has not seen such a truck. One that went on paper has started."""
+    return draft.before.phase == PLANNED and not (draft.rules.records_objections and draft.is_ruling)
+
+
 def _has_goods(timeline: Timeline, lot: Lot) -> bool:
     """The export counts a lot only from the start on."""
     return lot.booked != FREE or (lot.place == ABOARD and timeline.milestone in (states.LOADED, states.SEALED))
@@ -96,10 +101,9 @@ def _list_own_trip(draft: MovementDraft, before: Lot, after: Lot, successors: _S
     if mrn in successors or _is_given_up(draft, draft.before, before):
         return
     named = {each for declared in draft.declaration(after.ucr).all_imports for each in declared.movements or ()}
-    # Plans change every day, and the importing side has not seen a truck that never started.
-    # But it may object to that truck's own certificate, which later handovers find only through this list.
+    # The importing side may object to a planned truck's own certificate, which handovers find only through this list.
     has_own_documents = draft.rules.records_objections and presented_for_movement(draft.working, mrn)
-    if draft.before.phase == PLANNED and mrn not in named and not has_own_documents:
+    if is_before_start(draft) and mrn not in named and not has_own_documents:
         return
     if len(successors) >= MAX_GIVEN_UP_TRIPS:
         del successors[min(successors, key=named.__contains__)]

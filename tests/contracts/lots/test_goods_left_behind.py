@@ -17,10 +17,10 @@ FINDINGS = {"kind": "laboratory", "result": "findings"}
 SAMPLE = {"kind": "laboratory", "pending": True}
 
 
-def lot_with_truck(stage):
+def lot_with_truck(stage, **options):
     post = MemoryPost()
     ucr = post.declare(120)
-    return post, ucr, post.trip(ucr, stage)
+    return post, ucr, post.trip(ucr, stage, **options)
 
 
 def has_objection(post, ucr):
@@ -48,10 +48,14 @@ def resume_after_a_scale(post, mrn, mass_g, reason):
     post.do("resume", KZ, mrn, reason)
 
 
-def rule(post, mrn, goods_g, signers):
-    terms = {"result": "handed_over", "happened_ms": post.now_ms, "goods_g": goods_g}
+def rule(post, mrn, signers, result="handed_over", **terms):
+    terms |= {"result": result, "happened_ms": post.now_ms}
     for who, reason in signers:
         post.do("rule", who, mrn, terms | reason)
+
+
+def both_sides(reason):
+    return [(KZ, reason), (CN, reason)]
 
 
 @pytest.mark.parametrize("count", [30, 600], ids=["few", "many"])
@@ -90,7 +94,7 @@ def test_the_graver_reason_of_a_ruling_counts_whoever_signs_first(other):
     for signers in permutations([(CN, HEALTH), (KZ, other)]):
         post, ucr, mrn = lot_with_truck("offered")
 
-        rule(post, mrn, 20 * T, signers)
+        rule(post, mrn, signers, goods_g=20 * T)
 
         assert verdict(post, post.trip(ucr, "discharged")) == "not_yet"
 
@@ -100,7 +104,7 @@ def test_a_ruling_leaves_goods_behind_only_beyond_the_tolerance(goods_g, expecte
     post, ucr, mrn = lot_with_truck("offered")
     post.do("note", CN, mrn, FINDINGS)
 
-    rule(post, mrn, goods_g, [(KZ, DATA_ERROR), (CN, DATA_ERROR)])
+    rule(post, mrn, both_sides(DATA_ERROR), goods_g=goods_g)
 
     assert has_objection(post, ucr) == expected
 
@@ -189,5 +193,75 @@ def test_a_lighter_load_before_the_start_counts_only_after_findings(order, expec
 
     for event, who, payload in [("note", CN, FINDINGS), ("amend", KZ, {"mass_g": 35 * T, **DATA_ERROR})][::order]:
         post.do(event, who, mrn, payload)
+
+    assert has_objection(post, ucr) == expected
+
+
+@pytest.mark.parametrize(
+    ("result", "reason", "has_findings", "expected"),
+    [
+        ("returned", HEALTH, False, "not_yet"),
+        ("returned", BREAKDOWN, True, "not_yet"),
+        ("returned", BREAKDOWN, False, "yes"),
+        ("handed_over", HEALTH, True, "yes"),
+    ],
+)
+def test_a_trip_on_paper_counts_like_any_other(result, reason, has_findings, expected):
+    post, ucr, mrn = lot_with_truck("planned", on_paper=True)
+    post.wait(3600)
+    handover = {"handed_over_ms": post.now_ms - 1_800_000} if result == "returned" else {}
+
+    rule(post, mrn, both_sides(reason), result, goods_g=30 * T, **handover)
+    if has_findings:
+        post.do("note", CN, mrn, FINDINGS)
+
+    assert verdict(post, post.trip(ucr, "discharged")) == expected
+
+
+@pytest.mark.parametrize(("mass_g", "status"), [(10 * T, "missing"), (100_000, "lost")])
+def test_a_whole_export_that_is_ruled_away_counts_however_small(mass_g, status):
+    post = MemoryPost()
+    ucr, other = post.declare(120), post.declare(120)
+    rest = {"ucr": other, "mass_g": 30 * T - mass_g}
+    mrn = post.trip([ucr, other], "offered", load={"shares": [{"ucr": ucr, "mass_g": mass_g}, rest]})
+    lost = {"ucr": ucr, "mass_g": mass_g, "status": "lost", "abroad": False}
+    terms = {"shares": [rest]} if status == "missing" else {"account": [rest | {"status": "crossed"}, lost]}
+
+    rule(post, mrn, both_sides(HEALTH), **terms)
+
+    assert [has_objection(post, each) for each in (ucr, other)] == [True, False]
+
+
+def test_a_shortage_passes_to_the_export_that_replaces_a_wrong_one():
+    post, wrong, mrn = lot_with_truck("at_border")
+    ucr = post.declare(120)
+    amend(post, mrn, 35 * T, DATA_ERROR)
+    post.do("amend", KZ, mrn, {"declarations": [ucr], **DATA_ERROR})
+
+    post.do("note", CN, mrn, FINDINGS)
+
+    assert [has_objection(post, each) for each in (wrong, ucr)] == [False, True]
+    assert WorkingSet(post.state).row(f"shortages/{mrn}") == (ucr, 10 * T)
+
+
+@pytest.mark.parametrize("has_shares", [True, False])
+def test_adding_goods_leaves_none_behind(has_shares):
+    post, ucr, mrn = lot_with_truck("at_border")
+    other = post.declare(120)
+    shares = {"shares": [{"ucr": ucr, "mass_g": 30 * T}, {"ucr": other, "mass_g": 5 * T}]} if has_shares else {}
+
+    amend(post, mrn, 50 * T - 20_000, {"declarations": [ucr, other], "reason": "five tonnes more", **shares})
+
+    assert not has_objection(post, ucr)
+
+
+@pytest.mark.parametrize(
+    ("note", "reason", "expected"), [(FINDINGS, WHY, True), (SAMPLE, HEALTH, True), (SAMPLE, WHY, False)]
+)
+def test_a_mass_below_the_estimate_counts_with_findings_or_an_adverse_code(note, reason, expected):
+    post, ucr, mrn = lot_with_truck("at_border", load={"mass_g": None, "estimate_g": 30 * T})
+    post.do("note", CN, mrn, note)
+
+    amend(post, mrn, 35 * T, {"tare_g": 15 * T, **reason})
 
     assert has_objection(post, ucr) == expected
