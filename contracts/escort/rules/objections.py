@@ -50,8 +50,7 @@ def record_returned_goods(draft: MovementDraft) -> None:
     is_turned_away = any(what == StepKind.HANDOVER_REFUSED for what, _ in draft.new_steps)
     kind = objections.TURNED_AWAY if is_turned_away else objections.SENT_HOME
     left_earlier = _left_before_bad_news(draft)  # this needs the shortages from before the statement
-    has_adverse_code = reason_code not in (None, "", *_SHORTAGE_REASONS)
-    newly_short = update_shortages(draft, trusts_estimate=has_findings or has_adverse_code)
+    newly_short = update_shortages(draft, trusts_estimate=has_findings or "health" in draft.reason_codes)
     for ucr in sorted(left_earlier | _left_with_cause(draft, reason_code, newly_short)):
         objections.record_objection(draft.working, ucr, kind, draft.plan.mrn, reason_code or "")
 

@@ -67,9 +67,6 @@ def _changes_g(draft: MovementDraft, old_g: Counter[str], new_g: Counter[str]) -
     adds_exports = bool(new_g.keys() - old_g.keys())
     # A ruling or a further export brings a new weighing, which never quite equals the last one.
     ignored_g = tolerance_g(draft, draft.on_vehicle_g()) if draft.is_ruling or adds_exports else 0
-    is_divided_by_guess = adds_exports and not draft.is_ruling and "shares" not in draft.payload
-    if is_divided_by_guess and old_g.total() - new_g.total() <= ignored_g:
-        return {}
     changes_g = {ucr: mass_g - new_g[ucr] for ucr, mass_g in old_g.items() if ucr in new_g}
     return {ucr: change_g for ucr, change_g in changes_g.items() if abs(change_g) > ignored_g}
 

@@ -149,15 +149,16 @@ def test_a_higher_mass_does_not_offset_goods_that_are_taken_off_later(first_reas
     assert has_objection(post, ucr)
 
 
+@pytest.mark.parametrize("has_shares", [True, False])
 @pytest.mark.parametrize("has_findings", [True, False])
-def test_goods_that_are_exchanged_for_another_exports_count_for_their_own(has_findings):
+def test_goods_that_are_exchanged_for_another_exports_count_for_their_own(has_findings, has_shares):
     post, ucr, mrn = lot_with_truck("at_border")
     other = post.declare(30)
     if has_findings:
         post.do("note", CN, mrn, FINDINGS)
-    shares = [{"ucr": ucr, "mass_g": 20 * T}, {"ucr": other, "mass_g": 10 * T}]
+    shares = {"shares": [{"ucr": ucr, "mass_g": 20 * T}, {"ucr": other, "mass_g": 10 * T}]} if has_shares else {}
 
-    post.do("amend", KZ, mrn, {"declarations": [ucr, other], "shares": shares, "mass_g": LOADED_G, **DATA_ERROR})
+    amend(post, mrn, LOADED_G, {"declarations": [ucr, other], **shares, **DATA_ERROR})
 
     assert [has_objection(post, each) for each in (ucr, other)] == [has_findings, False]
 
@@ -244,21 +245,21 @@ def test_a_shortage_passes_to_the_export_that_replaces_a_wrong_one():
     assert WorkingSet(post.state).row(f"shortages/{mrn}") == (ucr, 10 * T)
 
 
-@pytest.mark.parametrize("has_shares", [True, False])
-def test_adding_goods_leaves_none_behind(has_shares):
+def test_adding_goods_leaves_none_behind():
     post, ucr, mrn = lot_with_truck("at_border")
     other = post.declare(120)
-    shares = {"shares": [{"ucr": ucr, "mass_g": 30 * T}, {"ucr": other, "mass_g": 5 * T}]} if has_shares else {}
+    shares = [{"ucr": ucr, "mass_g": 30 * T}, {"ucr": other, "mass_g": 5 * T}]
 
-    amend(post, mrn, 50 * T - 20_000, {"declarations": [ucr, other], "reason": "five tonnes more", **shares})
+    amend(post, mrn, 50 * T - 20_000, {"declarations": [ucr, other], "reason": "five tonnes more", "shares": shares})
 
     assert not has_objection(post, ucr)
 
 
 @pytest.mark.parametrize(
-    ("note", "reason", "expected"), [(FINDINGS, WHY, True), (SAMPLE, HEALTH, True), (SAMPLE, WHY, False)]
+    ("note", "reason", "expected"),
+    [(FINDINGS, WHY, True), (SAMPLE, HEALTH, True), (SAMPLE, {"reason_code": "inspection"}, False)],
 )
-def test_a_mass_below_the_estimate_counts_with_findings_or_an_adverse_code(note, reason, expected):
+def test_a_mass_below_the_estimate_counts_with_findings_or_for_health(note, reason, expected):
     post, ucr, mrn = lot_with_truck("at_border", load={"mass_g": None, "estimate_g": 30 * T})
     post.do("note", CN, mrn, note)
 
