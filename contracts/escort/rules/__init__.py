@@ -79,6 +79,7 @@ enough to follow an ordinary crossing.
     - `assigned_imports`: the imports of a trip that was given up
     - `second_attempts`: the trucks that may have its goods
     - `objections`: the goods that customs have objected to
+    - `shortages`: how much of an export the truck has left at home
 
 7. Interventions
     - `stops`: incidents, time limits and undoing
