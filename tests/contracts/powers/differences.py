@@ -91,11 +91,12 @@ def _objection_is_stored(found):
     return has_cause and any(each.custody.authority == each.plan.destination for each in trucks)
 
 
-def _cancelled_plan_is_listed(found):
-    """Later handovers look for objections to a cancelled truck's own documents."""
+def _unstarted_trip_is_listed(found):
+    """Later handovers look for objections to a cancelled truck's own documents, and to a trip that went on paper."""
     has_documents = found.movement and f"documents/for/movement/{found.statement.sub}" in found.state
+    went_on_paper = found.kind == "escort.rule" and found.movement and found.timeline.phase == "planned"
     others = {key: raw for key, raw in found.new.records.items() if not key.startswith("given_up_trips/")}
-    return bool(has_documents) and found.old == found.new._replace(records=others)
+    return bool(has_documents or went_on_paper) and found.old == found.new._replace(records=others)
 
 
 def _china_is_asked(found):
@@ -138,7 +139,7 @@ class Change(NamedTuple):
 
 CHANGES = (
     Change("After an objection to an export's goods", _objection_is_stored),
-    Change("After an objection to an export's goods", _cancelled_plan_is_listed),
+    Change("After an objection to an export's goods", _unstarted_trip_is_listed),
     Change("until the importing side frees them", _china_is_asked),
     Change("a lane settles only its own notes", _lane_settles_own_note),
     Change("needs an officer to outvote over a tonne", _outvote_needs_officer),
