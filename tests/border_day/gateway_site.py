@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import math
 import secrets
 import shutil
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
@@ -224,7 +225,7 @@ def gateway_site(folder, side="kz", gateways=1, **rules):
     with ExitStack() as stack:
         stack.enter_context(capture_logs())
         # These limits are in real time, which a busy machine must not bring into a story.
-        stack.enter_context(mock.patch.object(threads, "LANE_TIMEOUT_S", None))
+        stack.enter_context(mock.patch.object(threads, "LANE_TIMEOUT_S", math.inf))
         stack.enter_context(mock.patch.object(alarm_holds, "_TAKE_OVER_TIMEOUT_S", None))
         stack.enter_context(mock.patch.object(follower, "CATCH_UP_TIMEOUT_S", None))
         stack.enter_context(mock.patch.object(follower, "_SENDER_TIMEOUT_S", None))
