@@ -6,8 +6,6 @@ Begin with `connect` or `connect_async`. The modules `records` and `payloads` ha
 Needs the extra `client`. `DeviceClient` needs the extra `device`.
 """
 
-from __future__ import annotations
-
 import importlib.util
 from typing import TYPE_CHECKING
 

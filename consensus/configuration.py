@@ -23,8 +23,6 @@ authority has also lost a voter, which might have had the only copy of an entry,
 removal of a vote was committed.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from dataclasses import dataclass
 from enum import IntEnum

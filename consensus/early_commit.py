@@ -13,8 +13,6 @@ A statement is then final after one round trip from the leader's side, and two f
 signature before the commit. If the link fails just after a report, linearizable reads fail until it is back.
 """
 
-from __future__ import annotations
-
 from comity._consensus.errors import NotReadable
 from comity._consensus.host import ReadHost
 from comity._consensus.messages import Message, MessageType

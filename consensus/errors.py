@@ -1,7 +1,5 @@
 """Errors of the Raft core, by cause: an invalid message, a usage error, corrupt storage or a temporary condition."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 

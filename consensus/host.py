@@ -5,8 +5,6 @@ depend on the protocols instead of on `Raft`, so imports go in one direction, an
 changing the node's term, vote or role directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol
 

@@ -6,8 +6,6 @@ A `Leadership` object exists for one term as leader; a follower has none. Follow
 counts itself only afterwards).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from comity._consensus.configuration import (

@@ -10,8 +10,6 @@ only when it is committed *and* persisted on this member's own disk.
 This module does not write to storage; the caller does, through `Ready`. See thesis sections 3.5 and 3.6.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import accumulate
 from typing import Protocol

@@ -7,8 +7,6 @@ Field names follow thesis chapter 3, figures 3.1 and 5.3: `log_term` and `index`
 before `entries`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import IntEnum
 

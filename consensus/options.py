@@ -1,7 +1,5 @@
 """The startup configuration of a Raft node: its id, timing, limits and the callback that authorises changes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -7,8 +7,6 @@ There are three states, as in etcd's tracker (pipelining: thesis section 10.2.1)
 - SNAPSHOT: the follower needs compacted entries. A snapshot is in flight, and no entries are sent.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from enum import Enum
 

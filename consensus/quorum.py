@@ -25,8 +25,6 @@ committed, and an election must be won in both. `consensus.configuration` define
 because every old quorum includes a lost voter, which will never return.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum

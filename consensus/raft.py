@@ -13,8 +13,6 @@ telling clients that it leads. Messages are accepted from any authenticated node
 its leader; PreVote and the lease keep that from disrupting the others.
 """
 
-from __future__ import annotations
-
 import random
 from enum import Enum
 

@@ -19,8 +19,6 @@ committed entries are delivered again. If the stored log begins after that index
 snapshot), the caller must first restore the state machine from `Storage.snapshot()`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 

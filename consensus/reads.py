@@ -16,8 +16,6 @@ This does not protect against a dishonest leader, which may return an old index.
 needs a proof under a cosigned checkpoint.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 It does not survive a restart. A validator keeps its log on disk (`nodes.validator.ordering.raft_store`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._consensus.configuration import apply_change, decode_change

@@ -1,7 +1,5 @@
 """Checks on entries before the core relies on them: those that a leader sends, and those read at startup."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._consensus.configuration import MAX_CHANGE_BYTES, ConfigurationHistory, apply_change, decode_change

@@ -8,8 +8,6 @@ Which contracts a network uses is decided by its genesis record and by governanc
 every network.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache, partial

@@ -3,8 +3,6 @@
 A row has one or more events, and a cell for every column: `-` for no, and otherwise `y` or a value.
 """
 
-from __future__ import annotations
-
 # border:  a lane of customs signs it at the handover.
 # relayed: a customs system may sign it with figures that somebody else reported.
 # outcome: it is recorded whatever it finds, so a certificate prints the state that followed.

@@ -5,8 +5,6 @@ rejects before it reads a record, so a signer finds mistakes before signing. `va
 not know which contract version is in force: it refuses only what no version accepts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 

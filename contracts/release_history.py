@@ -1,7 +1,5 @@
 """Which release has which contract versions. No version is ever removed, and a patch release adds none."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from importlib import metadata

@@ -5,8 +5,6 @@ executed, written or signed. `upcoming_unsupported_versions` reports such a vers
 upgrade in time.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._contracts.catalogue import CONTRACTS

@@ -1,7 +1,5 @@
 """Re-exports the functions that convert records to JSON views, for gateways."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort_views.movement import movement_view
 from comity._contracts.kernel.plain_view import View

@@ -4,8 +4,6 @@ This is true even if the disk is full or the power fails. A failed write removes
 the target file.
 """
 
-from __future__ import annotations
-
 import importlib
 import os
 import secrets

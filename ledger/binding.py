@@ -13,8 +13,6 @@ verifiers, and a fixed prefix would leave no room for a nonce.
 Does not: decide who must bind; `contracts.governance.binding` does.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._ledger.errors import Misuse

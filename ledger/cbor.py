@@ -18,8 +18,6 @@ A value in memory can be sixty times as large as its encoding: an empty array is
 items are counted before any is built, unless the input has fewer bytes than the item limit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any

@@ -10,8 +10,6 @@ Each of the four classes shows the caller what to do:
 HTTP statuses and contract outcomes belong to the higher packages.
 """
 
-from __future__ import annotations
-
 
 class LedgerError(Exception):
     """Base class of the exceptions that the ledger package raises. Catch it to handle all of them."""

@@ -1,7 +1,5 @@
 """Decides whether a folder is free for a command to fill."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 # The root of a newly formatted ext4 volume has this folder.

@@ -4,8 +4,6 @@ Comity is in no public index, and the `pip` on the PATH may belong to another en
 interpreter, and the checkout or wheel that the installer recorded in `direct_url.json` (PEP 610).
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

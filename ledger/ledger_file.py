@@ -1,7 +1,5 @@
 """Finds out which ledger a file names, for signers that bind to it (`ledger.binding`)."""
 
-from __future__ import annotations
-
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.errors import Malformed
 from comity._ledger.tlog.entry import Genesis

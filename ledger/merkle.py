@@ -7,8 +7,6 @@ its sizes and leads from its start to the root. Proofs and roots are computed fr
 Nothing is stored here. The caller supplies the function that reads a tile.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache
 from hashlib import sha256

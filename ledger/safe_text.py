@@ -9,8 +9,6 @@ become JSON escapes, so escaped JSON keeps its meaning.
 Look-alike letters of different scripts are not detected.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import unicodedata

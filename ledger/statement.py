@@ -13,8 +13,6 @@ Other SCITT tools expect `iat` in seconds; block times and payload times are mil
 what a payload means, is decided in `contracts`.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from functools import lru_cache

@@ -4,8 +4,6 @@ A cosigner reports its own time, which may be outside the calendar's range; such
 here is hashed or signed.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 ISO = "%Y-%m-%dT%H:%M:%S+00:00"

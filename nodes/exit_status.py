@@ -1,7 +1,5 @@
 """The exit statuses that all commands share."""
 
-from __future__ import annotations
-
 from typing import Final
 
 # The command succeeded, or its input is valid.

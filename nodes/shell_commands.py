@@ -1,7 +1,5 @@
 """Formats the commands that our messages suggest, quoted so that they can be pasted into a shell."""
 
-from __future__ import annotations
-
 import shlex
 
 

@@ -11,8 +11,6 @@ Line breaks are not escaped. A caller that prints untrusted text must escape the
 line of ours.
 """
 
-from __future__ import annotations
-
 import codecs
 import io
 import os

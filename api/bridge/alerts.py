@@ -3,8 +3,6 @@
 The console of the gate's authority shows an alert for as long as the lane keeps repeating it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass

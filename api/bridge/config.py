@@ -1,7 +1,5 @@
 """The validated settings of a bridge. `nodes.config.bridge` reads them from the configuration file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Counts the work of a bridge, and its unusable messages by reason."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import Final

@@ -18,8 +18,6 @@ A fault appears in the officers' queue and in Prometheus, and leaves when it end
 HTTP barrier that has a preset or a `check_url`. To test any other barrier, add `--open-barrier`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

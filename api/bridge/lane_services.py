@@ -1,7 +1,5 @@
 """Connects a lane's instructions to its side exit, its sign, the dispatch system and the lanes' screen."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import replace

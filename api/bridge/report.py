@@ -4,8 +4,6 @@ The helpers raise only `Unreadable`, with a reason that names the field. Parsers
 unusable field costs only itself.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 import math

@@ -1,7 +1,5 @@
 """Fits a new content to the declaration that it replaces, for the command line and the SDK alike."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any

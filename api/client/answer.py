@@ -1,7 +1,5 @@
 """The answer to a question about a crossing, which a program can safely test."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

@@ -1,7 +1,5 @@
 """`AsyncClient`: the asyncio HTTP client of a gateway. `api.client.http` states the guarantees of both clients."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from copy import copy

@@ -15,8 +15,6 @@ file unnoticed here. The destination's list of wanted attachments, which comes f
 It cannot restore a file that both gateways have lost. Needs httpx (the extra `client`), but neither grpc nor fastapi.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import chain

@@ -1,7 +1,5 @@
 """The blocking form of `api/client/operations.py`. `make generate` writes this file; do not edit it."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Fetches the present content of a declaration from a gateway, to compare or to export it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Conversations about documents and parts of files, for both HTTP clients (see `api.client.exchange`)."""
 
-from __future__ import annotations
-
 import random
 import re
 from typing import Any

@@ -18,8 +18,6 @@ All of these are in `comity.client`. If an error has a `receipt`, the statement 
 | `UntrueAnswer`, `UnexpectedAnswer` | Distrust this gateway, and tell its operator. |
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

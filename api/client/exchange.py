@@ -8,8 +8,6 @@ A request is retried only if that is safe: reads change nothing, and submitting 
 sent once. Proofs are not verified here.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import time

@@ -1,7 +1,5 @@
 """Gives a bridge or a connector one HTTP client for all its gateways. Their requests are all safe to repeat."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Asks a gateway which declarations have the fingerprint of an imported file."""
 
-from __future__ import annotations
-
 from comity._api.client.http import Client
 
 

@@ -13,8 +13,6 @@ Like a connection, it dates its read tokens by the gateway's clock (`comity-time
 own is wrong.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import AsyncIterator, Sequence

@@ -12,8 +12,6 @@ Needs httpx and PyJWT (the extra `client`), but neither grpc nor fastapi. Both c
 `api.client.exchange` through `api.client.request_driver`.
 """
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Callable

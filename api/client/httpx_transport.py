@@ -1,7 +1,5 @@
 """The httpx settings that `Client` and `AsyncClient` share: timeouts, and conversion of responses and errors."""
 
-from __future__ import annotations
-
 import ssl
 
 import httpx

@@ -3,8 +3,6 @@
 The first answer is kept for the life of the client. Does not: send anything; the clients do.
 """
 
-from __future__ import annotations
-
 import json
 import time
 

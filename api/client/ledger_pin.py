@@ -4,8 +4,6 @@ A learned ledger is saved beside the outbox, so a device that restarts without a
 replaced: a device that reaches the gateway of another ledger must not begin to sign for that one.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 

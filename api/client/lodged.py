@@ -1,7 +1,5 @@
 """What an import asks of a gateway: the network, and whether its declaration is already lodged."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Mapping
 from contextlib import suppress

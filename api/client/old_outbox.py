@@ -5,8 +5,6 @@ There are two append-only files: `<name>.signed` contains the statements, each w
 that statement was never sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -17,8 +17,6 @@ To send positions in batches, call `record` and `flush`, and from time to time `
 ends up in exactly one batch. Only one `OnboardDevice` at a time may use a participant's files.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """The operations of the HTTP clients. `make generate` derives `blocking_operations` from this module."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence

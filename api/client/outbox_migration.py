@@ -3,8 +3,6 @@
 The old files are deleted only after one transaction has stored all of them. After a power cut the move is repeated.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Completes a plan with what the ledger leaves no doubt about, for the command line and the SDK alike."""
 
-from __future__ import annotations
-
 import datetime
 import secrets
 from collections.abc import Callable, Mapping, Sequence

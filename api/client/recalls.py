@@ -3,8 +3,6 @@
 `api.gateway.records.recalls` has the rules, and `contracts.kernel.recall_notes` the forms of the notes.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager

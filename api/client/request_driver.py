@@ -3,8 +3,6 @@
 Each method returns a conversation of `api.client.exchange`. Nothing here waits or opens a connection.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import random

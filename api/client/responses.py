@@ -9,8 +9,6 @@ completeness of a list. To prove a statement or record, fetch `proof` or `status
 validators checked them.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hashlib

@@ -3,8 +3,6 @@
 They only fetch or compute answers. `contracts.proofs.freshness.check` verifies each one. The light install is enough.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path

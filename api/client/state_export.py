@@ -5,8 +5,6 @@ and that record is proven to be in a checkpoint that is final under the caller's
 the same way, and a segment's by each audit that uses it.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress

@@ -3,8 +3,6 @@
 The size of each response is limited. The caller must verify the files before using them.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import re

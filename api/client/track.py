@@ -1,7 +1,5 @@
 """The positions that a device has recorded but not signed yet. One process at a time may record a track."""
 
-from __future__ import annotations
-
 import os
 import struct
 import threading

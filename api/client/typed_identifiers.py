@@ -18,8 +18,6 @@ A plate that looks impossible, such as `cn/g12345` without a province, is refuse
 right, write it in the ledger's form: `CN/G12345`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any

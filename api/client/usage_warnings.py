@@ -1,7 +1,5 @@
 """Warnings for the author of a program that uses a client."""
 
-from __future__ import annotations
-
 import inspect
 import warnings
 from collections.abc import Mapping

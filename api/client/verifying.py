@@ -3,8 +3,6 @@
 No result can be mistaken for a yes: an authentic file may record a loss, so the caller must say what it asks.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The settings of a connector. `nodes.config.connect` reads them from a TOML file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction

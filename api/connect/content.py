@@ -1,7 +1,5 @@
 """Opens the sealed fields and the goods list of a declaration's content, and the values of an import's figures."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

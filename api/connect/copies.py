@@ -11,8 +11,6 @@ messages that still wait. `comity connect copies` lists them, so that you can de
 counts every message that a receiver has not confirmed as possibly sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 The mark is never ahead of the store, so a crash is not taken for a restore. It has no message and no secret.
 """
 
-from __future__ import annotations
-
 import json
 import logging
 import os

@@ -1,7 +1,5 @@
 """The dead-letter folder: each message unchanged, and beside it a file with the reason."""
 
-from __future__ import annotations
-
 import json
 import logging
 import re

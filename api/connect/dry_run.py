@@ -1,7 +1,5 @@
 """Shows what a connector would do now. It works on a copy of the data, sends nothing and takes no message."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from functools import partial

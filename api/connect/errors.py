@@ -3,8 +3,6 @@
 A reason must not quote a sealed field (`api.connect.redaction`). It is kept beside the message, and is never logged.
 """
 
-from __future__ import annotations
-
 import logging
 import sqlite3
 import time

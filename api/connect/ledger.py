@@ -1,7 +1,5 @@
 """The connector's access to a gateway. Nothing leaves this module unverified, except through `client`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path

@@ -4,8 +4,6 @@ China's receipts show why this takes several steps: the result names the single 
 response ties that to the sender's, and only the declaration ties that to the UCR. They may arrive in any order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from typing import NamedTuple

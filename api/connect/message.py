@@ -1,7 +1,5 @@
 """A message that an output sends, in the form that every transport takes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 CLOUDEVENTS_MEDIA_TYPE = "application/cloudevents+json"

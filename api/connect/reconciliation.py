@@ -16,8 +16,6 @@ into an input folder. Its lines `not checked` say what it has left out. With `--
 listed above while it runs, or at its next start.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Sequence

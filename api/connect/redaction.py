@@ -4,8 +4,6 @@ Importers and checks write for the person who has the file, and quote its prices
 by others, and no erasure reaches them. So they say which field is wrong and why, but not what it contains.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Reads the log again from its start, into scratch space: to replay, to fill a new output, and to reconcile."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager

@@ -1,7 +1,5 @@
 """Runs a connector: starts its threads, and stops them."""
 
-from __future__ import annotations
-
 import logging
 import math
 import shutil

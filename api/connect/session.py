@@ -1,7 +1,5 @@
 """Puts the parts of a connector together, once a gateway has said who the participant is."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 

@@ -20,8 +20,6 @@ Metrics begin with `comity_connect_`. [The alerts](docs/examples/connect-alerts.
 There are also `position`, `lag_entries`, `tables_lag_entries`, `waiting_messages` and `messages_total`.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 import time

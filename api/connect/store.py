@@ -12,8 +12,6 @@
 A transaction is on disk when it returns. Commands such as `replay` use the file while the connector runs.
 """
 
-from __future__ import annotations
-
 import os
 import sqlite3
 import threading

@@ -1,7 +1,5 @@
 """The part of a connector that keeps the tables of `api.tables` current."""
 
-from __future__ import annotations
-
 import json
 
 from comity._api.connect.config import Tables

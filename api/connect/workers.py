@@ -1,7 +1,5 @@
 """The threads of a connector. Each repeats one step, backs off when it fails, and never gives up."""
 
-from __future__ import annotations
-
 import logging
 import sqlite3
 import threading

@@ -1,7 +1,5 @@
 """Puts an assessment into words, for the command line and for print. `api/verify/assessment_text.js` does the same."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import asdict
 from datetime import UTC, datetime, timedelta

@@ -5,8 +5,6 @@ final under the policy and that the entries match it. It does not check statemen
 The archive is executed only if a movement's timeline is needed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Currencies and their minor units. The ledger stores every amount of money in its currency's minor unit."""
 
-from __future__ import annotations
-
 # The codes of ISO 4217, with those withdrawn since 2023, which an older contract of sale may name.
 _ISO_4217 = (
     "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BOV BRL BSD BTN BWP BYN BZD CAD CDF "

@@ -5,8 +5,6 @@ The backup of the archive also records where its states are, so that the gateway
 All this is in the shared database, or else in the attachments folder.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from functools import partial

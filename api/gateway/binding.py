@@ -1,7 +1,5 @@
 """Identifies the gateway's ledger, and detects statements that are bound to another one."""
 
-from __future__ import annotations
-
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem, problem_from_rejection
 from comity._contracts.governance.binding import other_ledger_detail

@@ -3,8 +3,6 @@
 Every size limit is checked before the input is parsed.
 """
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass, field

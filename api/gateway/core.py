@@ -7,8 +7,6 @@ The gateway stores only attachments, erasure requests, legal holds, and notices 
 (`api.gateway.files.notices`). Everything else comes from the validators.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

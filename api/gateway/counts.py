@@ -4,8 +4,6 @@ Guarantees: the counts are at most `CACHE_TTL_S` old. They are cached because ev
 state needs its own query to a validator.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

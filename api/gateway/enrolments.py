@@ -5,8 +5,6 @@ the thumbprint with the person and signed an enrolment. Requests are stored on d
 hour. Their number is limited in total and per address, so a flood fills only its own quota.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import dataclass

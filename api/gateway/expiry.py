@@ -4,8 +4,6 @@ Warnings appear 90, 30 and 7 days ahead and after expiry: in the status, in `/re
 only reports. An expired certificate or key is refused where it is used.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 from collections.abc import Iterable, Iterator

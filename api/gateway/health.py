@@ -1,7 +1,5 @@
 """A gateway's list of conditions: its own, and those that its validators report. Reading it waits for nothing."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time

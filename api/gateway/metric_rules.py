@@ -1,7 +1,5 @@
 """Finds in the metrics of a post's programs what the alert rules find, so that it shows without Prometheus."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """The metrics of a gateway, for Prometheus. Each gateway has its own registry, so several can run in one process."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reads the metrics of this gateway and of the programs in `[[watched]]`, for its conditions and the upgrade plan."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Queries to the validators that several components of the gateway share."""
 
-from __future__ import annotations
-
 from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.upstream.pool import ValidatorPool

@@ -25,8 +25,6 @@ error, the gateway keeps the old one, logs the faulty line, and sets `comity_gat
 `comity_gateway_unlisted_total` counts the reported codes.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from pathlib import Path

@@ -20,8 +20,6 @@ Russian and Chinese. Separators, titles above the heading, empty rows and blanks
 save them (`ledger.parsing`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

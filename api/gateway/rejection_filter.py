@@ -12,8 +12,6 @@ A signer who may see the record is also told its state, and what it could send, 
 signer whom the contract lets send the statement is told whether it is only too early.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The settings of the database and the bucket that an authority's gateways share."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Annotated

@@ -1,7 +1,5 @@
 """Finds the programs of a post whose keys the ledger does not accept, and the lanes that near their quota."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

@@ -3,8 +3,6 @@
 A task that fails is logged and restarted. Otherwise a gateway could pass `/healthz` without working.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final

@@ -4,8 +4,6 @@ Every list goes through its records with `UnreadableRecords.map`, or with `map_b
 that keeps a cursor uses `skipping`. All three contain an error in the same function.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

@@ -5,8 +5,6 @@ take. Within a queue a participant has one request running or waiting for a slot
 participants take turns, however many requests each of them sends.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor

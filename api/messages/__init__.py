@@ -4,8 +4,6 @@ Each JSON file in this folder maps a code to its texts, in the order of `LANGUAG
 `{placeholders}`, and never take a case ending. The translations are model-written.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """Formats terms, labels and masses in each language of the catalogue."""
 
-from __future__ import annotations
-
 from comity._api.messages import catalogue, render
 
 _GRAMS_A_KILOGRAM = 1000

@@ -4,8 +4,6 @@ The ledger cannot enforce this, because announcements are not on it, and the oth
 rule. But every activation needs both signatures, so it is enough that one side withholds its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 

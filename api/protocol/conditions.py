@@ -27,8 +27,6 @@ make `comity status` fail, because scripts use it to wait for a network. It fail
 too old or has a wrong clock, or if nothing becomes final.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, fields
 from typing import NamedTuple

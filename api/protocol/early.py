@@ -3,8 +3,6 @@
 A late statement that waited could take effect when its record is reopened. So only a state that lies ahead counts.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping
 from functools import cache

@@ -1,7 +1,5 @@
 """The warning for a program whose `assign_import` ends refusals without naming the trucks in `frees`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 

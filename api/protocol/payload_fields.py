@@ -1,7 +1,5 @@
 """Tells a signer which fields the contract version in force takes: an earlier one rejects those of a later one."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

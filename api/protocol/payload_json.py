@@ -1,7 +1,5 @@
 """Reads a payload from JSON data, where {"hex": "00ff"} stands for bytes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._ledger.parsing.json_text import MINOR_UNITS_EXPECTED, is_money_field

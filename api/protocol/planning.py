@@ -1,7 +1,5 @@
 """What a plan takes from the carrier's request and the declarations, whether an officer or the connector signs it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

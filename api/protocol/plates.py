@@ -7,8 +7,6 @@ reported, so `G12345` fits `CN/新G12345`, whatever the reader's `country` is. I
 Chinese characters of the plan**, and completes nothing else. The lanes' screen also shows what the camera reported.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from enum import IntEnum

@@ -7,8 +7,6 @@ Guarantees: a type never changes, because programs match on it. New rows may be 
 `not_found` (404).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple

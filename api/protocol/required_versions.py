@@ -4,8 +4,6 @@ They need those of the previous release. They cannot need the newest, because a 
 activates that release's versions. The registry and governance are exempt, so that any network can still activate them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -17,8 +17,6 @@ This module does not look up enrolments; the caller supplies the key. A client t
 authority trusts the name that the gateway reports.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import urlsafe_b64encode

@@ -1,7 +1,5 @@
 """Exponential back-off for everything that retries. It only computes: the caller sleeps and supplies randomness."""
 
-from __future__ import annotations
-
 import random
 
 # Ranges of the share of a delay that is actually waited, so that those who failed together do not return together.

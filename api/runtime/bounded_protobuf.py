@@ -4,8 +4,6 @@ An empty element of a repeated field is two bytes on the wire and some fifty in 
 a small compressed message take a gigabyte. Counting needs no memory, and stops at the limit.
 """
 
-from __future__ import annotations
-
 from functools import cache, partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The metric `comity_condition`, which validators and gateways share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from prometheus_client import CollectorRegistry, Gauge

@@ -5,8 +5,6 @@ what to check. The explanations contain no address, so they are safe to show to 
 gRPC's text.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import grpc

@@ -7,8 +7,6 @@ the file, its fault and the remedy, and none quotes the file's content.
 Expiry is not checked: a node warns of it while it runs.
 """
 
-from __future__ import annotations
-
 import codecs
 from itertools import pairwise
 from pathlib import Path

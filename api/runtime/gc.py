@@ -1,7 +1,5 @@
 """Tunes garbage collection for long-running processes that must not pause."""
 
-from __future__ import annotations
-
 import gc
 
 # The threshold for a young collection. Python's default of 700 triggers every few statements, while the new objects are

@@ -9,8 +9,6 @@ Both trust the CAs that `verify` names, and otherwise those of `proxies.tls_cont
 the proxy if there was one.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import ssl

@@ -1,7 +1,5 @@
 """The settings with which a connection notices that it has fallen silent, as when a firewall has forgotten it."""
 
-from __future__ import annotations
-
 from typing import Final
 
 # For both ends of every connection to a validator.

@@ -4,8 +4,6 @@ A connection is closed unless a request is answered in time. One connection too 
 that has the most. Each listener sets both limits in a subclass.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from typing import ClassVar, cast

@@ -1,7 +1,5 @@
 """Binds the sockets on which programs listen. The checks of a configuration call it too, and so see what they will."""
 
-from __future__ import annotations
-
 import errno
 import ipaddress
 import socket

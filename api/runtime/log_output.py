@@ -7,8 +7,6 @@ reports how many were dropped.
 Dropped lines are not kept for later: everything essential is on the ledger.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import select

@@ -7,8 +7,6 @@ Logging never raises, and never blocks on the reader (`api.runtime.log_output`).
 If a node cannot write its log at once, it drops lines and counts them in `comity_log_lines_dropped`.
 """
 
-from __future__ import annotations
-
 import atexit
 import json
 import logging

@@ -4,8 +4,6 @@ A system's resolver waits five seconds for a dead name server, at every look-up.
 outlives its caller. While it is slow, callers use the answer of a recent one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 import os

@@ -1,7 +1,5 @@
 """The metrics server of a bridge or a connector, which also tells a watching gateway the program's release."""
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Iterator

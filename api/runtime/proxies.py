@@ -4,8 +4,6 @@ Connections to the machine itself never use it, and neither does gRPC between no
 with `no_proxy`. This module needs only the standard library, so that an auditor's commands follow the same rules.
 """
 
-from __future__ import annotations
-
 import errno
 import ipaddress
 import os

@@ -1,7 +1,5 @@
 """Tunes garbage collection for commands that keep many objects alive, and may pause."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 from contextlib import contextmanager

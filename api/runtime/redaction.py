@@ -4,8 +4,6 @@ Standard error and the log of every command pass through `redact`, so that an er
 is ours or a library's. Code that prints a URL as part of its result, or sends it elsewhere, calls `redact` itself.
 """
 
-from __future__ import annotations
-
 import re
 
 MASK = "***"

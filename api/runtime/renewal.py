@@ -1,7 +1,5 @@
 """Lets a running node take up a TLS certificate that was renewed in its folder."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Callable
 from contextlib import suppress

@@ -10,8 +10,6 @@ that constructs the class may pass any value.
 A `#:` comment above a field gives its meaning in the reference (`tests/tools/reference_tables/configuration.py`).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from fractions import Fraction
 from typing import Annotated

@@ -8,8 +8,6 @@ If the collector is slow or unavailable, only spans are lost. A span contains id
 content of a statement.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Mapping, Sequence
 from typing import Final

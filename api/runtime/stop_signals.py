@@ -1,7 +1,5 @@
 """The signals on which a long-running command shuts down gracefully."""
 
-from __future__ import annotations
-
 import signal
 
 

@@ -20,8 +20,6 @@ If a program cannot write to `store-ids`, it warns, and runs unprotected. If its
 any folder that has a `store-id`.
 """
 
-from __future__ import annotations
-
 import secrets
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Creates a node's tracer if tracing is configured. Without `[tracing]`, OpenTelemetry is never imported."""
 
-from __future__ import annotations
-
 from importlib.util import find_spec
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The tracing settings, in a module of their own so that `spans` need not import `tracing`, which loads it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Annotated
 

@@ -4,8 +4,6 @@ Each batch of blocks is proven to be part of the checkpoint before it is execute
 the new position. Signatures and state roots are left to the cosigners and to `comity audit`.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Compares the rows of a table with those of an SQLite file, in bounded memory. Only keys are ever quoted."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any

@@ -24,8 +24,6 @@ stay in its files until you run `VACUUM FULL`. You must erase earlier exports, a
 yourself.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import time

@@ -4,8 +4,6 @@ Every write of a row gives it a new, higher `_change`, by which a copy finds wha
 a copy must remove. Deleted and replaced values are overwritten on the disk.
 """
 
-from __future__ import annotations
-
 import json
 import secrets
 import sqlite3

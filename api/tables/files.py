@@ -16,8 +16,6 @@ without sealed values. `comity export` checks no signatures. It also continues f
 folder, so an edit to that file would reach the next export.
 """
 
-from __future__ import annotations
-
 import datetime
 import os
 import re

@@ -3,8 +3,6 @@
 A rebuild would lose what came from files that are no longer at hand.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any

@@ -26,8 +26,6 @@
   after it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

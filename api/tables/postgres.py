@@ -9,8 +9,6 @@ rows. So each update stores a random token, first in the file and then in the co
 have is filled again, unless another writer has a lease on it.
 """
 
-from __future__ import annotations
-
 import datetime
 import logging
 import secrets

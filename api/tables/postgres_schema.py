@@ -1,7 +1,5 @@
 """Creates and repairs the tables in a PostgreSQL schema. Existing ones are kept, so that views and grants survive."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Takes what an upgrade needs from a second file of tables, in which this release has executed the same entries."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Iterator
 from typing import Any

@@ -7,8 +7,6 @@ If a deadline caused the change, the row has the block's entry and no statement.
 end in `_g` and are grams. `value_minor` is in the currency's smallest unit. Lists are joined with semicolons.
 """
 
-from __future__ import annotations
-
 import datetime
 from dataclasses import dataclass
 from enum import Enum

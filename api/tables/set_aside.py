@@ -22,8 +22,6 @@ After an upgrade of Comity, the log is executed again and every part is tried ag
 database instead stops the update.
 """
 
-from __future__ import annotations
-
 import datetime
 import logging
 import sqlite3

@@ -1,7 +1,5 @@
 """Keeps the tables current from a gateway: in an SQLite file, and from there in PostgreSQL if that is configured."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path

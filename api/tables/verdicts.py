@@ -1,7 +1,5 @@
 """Keeps each movement's verdict and second sources current. They can change without a statement about their row."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from comity._api.tables.database import TablesDatabase

@@ -1,7 +1,5 @@
 """Tells whether a statement has completed a joint ruling, under any version of `escort`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.escort.record import DISPUTED, Movement

@@ -17,8 +17,6 @@ The list goes by the signer's role at the time of signing. Masses from terminals
 are those of joint rulings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Any, NamedTuple
 

@@ -18,8 +18,6 @@ lost. It shows changes, so the balances of consecutive periods add up. Goods tha
 November are negative under `under_way` in November. Trips that are only planned are left out.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence

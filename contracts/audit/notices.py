@@ -4,8 +4,6 @@ They are taken from what execution writes, because no statement says them all: a
 can put another movement in breach, and an authority's key is replaced at a later height.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, cast
 

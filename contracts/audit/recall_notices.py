@@ -1,7 +1,5 @@
 """Finds the audit's notices of recalls. Each names its recall's id in `about`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import cast
 

@@ -1,7 +1,5 @@
 """Adapts the contracts for audits, which replay blocks with the same `BlockExecution` that validators use."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 
 from comity._contracts.audit.movement_review import RecordObserver, review_all

@@ -1,7 +1,5 @@
 """The form in which a saved audit keeps its review of the movements. Only the release that wrote it reads it."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import asdict
 

@@ -7,8 +7,6 @@ Signatures and inclusion in a checkpoint are not checked here. The caller verifi
 (`ledger.archive.entries`); `comity audit` verifies everything.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 

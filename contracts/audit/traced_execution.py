@@ -1,7 +1,5 @@
 """Executes a block like a validator, and tells which records each statement and deadline changed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Distances on the ground, in a flat projection around a position. Near it, the error is far below one per cent."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from itertools import pairwise

@@ -52,8 +52,6 @@ that puts a post at another position (outcome 313). The parameters `posts` and `
 proposed on their own.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import unicodedata

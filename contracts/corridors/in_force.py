@@ -13,8 +13,6 @@ countries, and states its own route and limits. Times of a country without a zon
 or no zone. To adopt a file, [propose it](docs/guides/governance.md#change-the-corridor).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict
 from functools import cache

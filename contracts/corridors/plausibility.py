@@ -12,8 +12,6 @@ Founding, proposing and `comity governance show` warn of these likely mistakes. 
 - A zone does not exist, or is over 3.5 hours from solar time.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress

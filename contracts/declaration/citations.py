@@ -9,8 +9,6 @@ have a later certificate of that movement instead.
 No contract checks a citation: a ledger has no keys of another one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from hashlib import sha256
 from typing import Any, NamedTuple

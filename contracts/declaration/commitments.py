@@ -12,8 +12,6 @@ The caller supplies the salts. `contracts.declaration.private_fields` defines th
 `api.documents.attachments.envelope` encrypts the openings for the two authorities.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -22,8 +22,6 @@ also differ if only one side includes the freight. The comparison converts masse
 skips a figure that only one side states. Sealed values are compared only by somebody who has an envelope key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

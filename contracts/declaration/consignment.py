@@ -15,8 +15,6 @@ A declaration that had movements before tracking existed has no mass limit: `rec
 only its exits are counted.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

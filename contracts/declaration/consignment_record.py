@@ -1,7 +1,5 @@
 """The part of a declaration's record that stores the mass carried by each movement."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any

@@ -4,8 +4,6 @@ The gross mass of the whole stays required, because `escort` limits what trucks 
 `contracts.declaration.private_fields` says which fields may be sealed, and which are by default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

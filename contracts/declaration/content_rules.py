@@ -4,8 +4,6 @@ They read the payload alone, so signers check them before signing and validators
 returns the outcome and a message that names the field, or None.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Schemas of a declaration's content in versions 1 and 2, shared by the payloads and the stored record."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.declaration.commitments import MAX_OPENINGS

@@ -9,8 +9,6 @@ objects rejects the statement. An effect with `in_order` has several steps. Each
 that it is named with, and `payloads` has the fields. Earlier versions are in `history`.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 from comity._contracts.declaration import additions

@@ -1,7 +1,5 @@
 """Counts the trucks of an export. Version 6 of the contract decides by this, so it must never change."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration.record import Declaration
 
 EXCESS_MARGIN_G = 500_000

@@ -1,7 +1,5 @@
 """The forms of the identifiers that version 3 adds: national tariff codes and the names of sealed fields."""
 
-from __future__ import annotations
-
 import re
 
 from comity._contracts.kernel.identifiers import IdentifierError, parse_hs

@@ -1,7 +1,5 @@
 """Finds the trucks that no refusal names any more. Gateways and connectors ask here, and clients ask a gateway."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The row beside an export that lists the trips which have left its goods at home. `escort` writes it since 11."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from comity._contracts.kernel.working_set import WorkingSet

@@ -22,8 +22,6 @@ wait for a file. The list is not sealed, because carriers must read it. Disclosi
 list.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Finds the imports that contradict their export, or another export's copy. Notices, tasks and clearances use this."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import takewhile

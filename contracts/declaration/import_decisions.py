@@ -3,8 +3,6 @@
 The connector builds on this. `escort` decides by it since version 11, so it must never change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from enum import StrEnum
 from typing import Any, NamedTuple

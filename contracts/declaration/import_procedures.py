@@ -36,8 +36,6 @@ Once customs have approved an import as `refusal` or `late_refusal`, its figures
 procedure. `control_import` cannot reopen it either, so record a later examination in a `note`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Any

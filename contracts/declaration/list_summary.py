@@ -14,8 +14,6 @@ room for 999 different codes of each country, but not for hundreds of documents 
 declaration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """How declarations are listed, and who must act on them next."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.declaration.additions import UNDER_CONTROL

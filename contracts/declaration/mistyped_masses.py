@@ -4,8 +4,6 @@ A guard of version 6 decides by it, so it must never change. Under earlier versi
 It looks only at the new content or figures, so a record's old mistake never keeps it from being corrected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any

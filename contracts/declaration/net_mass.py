@@ -1,7 +1,5 @@
 """The net mass of a content by tariff code, for trade statistics. Items of version 3 need not state one."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -17,8 +17,6 @@ A retraction lifts no hold, answers no finding and ends no other note. If the no
 result is awaited again. A note that a contract wrote cannot be retracted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@
 Certificates prove only the row of the freeing, which has a fixed size. `api/verify/objections.js` reads it too.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple, cast
 
 from comity._contracts.declaration.given_up_trips import given_up_trips

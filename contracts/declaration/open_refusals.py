@@ -1,7 +1,5 @@
 """A refusal that waits for its list of trucks. The record has no field for that, so rows beside it say so."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.declaration import procedure_marks as marks

@@ -3,8 +3,6 @@
 Fields are checked in order, which decides the error that a sender gets. So a new field goes at the end of its payload.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.declaration.content_payloads import ATTACHMENTS, CONTENT_3, IMPORT_FIGURES, optional

@@ -28,8 +28,6 @@ The ledger seals nothing: whatever your own program sends openly is public for e
   certificates, the procedure, offices and delivery terms.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """How the procedure of an import is stored. Version 6 of the contract decides by this, so it must never change."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any

@@ -6,8 +6,6 @@ hashes. Arithmetic uses integers of millionths: no float, and no `decimal` conte
 Whether a unit code exists is not checked here. UN/ECE Recommendation 20 lists the codes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from decimal import Decimal

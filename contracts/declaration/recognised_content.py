@@ -3,8 +3,6 @@
 Trucks that were planned before go on under that recognition, so its goods must still have their documents.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, cast
 

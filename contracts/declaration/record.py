@@ -8,8 +8,6 @@ only when needed, so other records are byte-identical to version 1. Version 3 ad
 Content that version 2 cannot represent is stored as its payload.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache

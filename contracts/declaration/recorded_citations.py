@@ -1,7 +1,5 @@
 """Reads citations from a record. It is apart from `citations`, on which the record's schemas depend."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration.citations import CITATION_KIND, Citation, citations_of
 from comity._contracts.declaration.record import Declaration
 

@@ -4,8 +4,6 @@ Documents state net masses, and trucks are weighed gross. A part of a declaratio
 proportion to the gross mass.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from functools import lru_cache

@@ -5,8 +5,6 @@ who corrects the declaration rewrites its entire content, and can read the envel
 openly, carriers and auditors could read it, and it could never be erased.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

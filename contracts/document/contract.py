@@ -11,8 +11,6 @@ This is the whole table of the newest version. Each function is in the module of
 `payloads` has the fields. Earlier versions are in `history`.
 """
 
-from __future__ import annotations
-
 from comity._contracts.document.payloads import SCHEMAS
 from comity._contracts.document.rules import (
     acknowledgement,

@@ -1,7 +1,5 @@
 """How documents are listed, and what they add to the work queue: alerts on trucks, and priority for trusted traders."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.declaration.record import Declaration, load_declaration

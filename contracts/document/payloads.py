@@ -1,7 +1,5 @@
 """The payloads of `document.*`. The subject is the document's id (`contracts.official_documents.ids`)."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

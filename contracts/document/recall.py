@@ -1,7 +1,5 @@
 """Who must learn that a document is no longer in force."""
 
-from __future__ import annotations
-
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.record import SUSPENDED, WITHDRAWN, OfficialDocument
 

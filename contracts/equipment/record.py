@@ -1,7 +1,5 @@
 """The record of a tractor, trailer or container, `equipment/<plate or number>`. Each side has its own entry."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 `CN/新G12345` becomes `CN/_65B0G12345`. Clients escape a plate when they sign, and show people the plain one.
 """
 
-from __future__ import annotations
-
 import re
 
 _ESCAPE = re.compile("_([0-9A-F]{4})")

@@ -4,8 +4,6 @@ One officer proposes an entry, and another of the same side attests it by statin
 the other side may then adopt it. An adopted entry ends when its original is replaced or withdrawn.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import cast
 

@@ -1,7 +1,5 @@
 """Version 2 of the `equipment` contract: the register takes every plate that a movement takes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.equipment.record import parse_equipment

@@ -1,7 +1,5 @@
 """Version 3 of the `equipment` contract: nobody attests or adopts a tare on the word of a withdrawn signer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import cast

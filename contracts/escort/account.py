@@ -23,8 +23,6 @@ A scale shows only one mass for a truck with several declarations. The account d
 unless the field `shares` of `load` or `amend` gives each declaration's mass, container or tariff code (`hs`).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

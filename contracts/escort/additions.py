@@ -4,8 +4,6 @@ It is stored by field name (`contracts.escort.encoding`), so a later version can
 of this release. No field holds a boolean.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 ENTRIES_KEPT = 32  # in each list

@@ -10,8 +10,6 @@ The note's kind is `reference`, and its `record` is the officer or the lane that
 of the sentence `Customs have lifted the hold that an alarm had placed on this truck.` It has no text and no result.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from comity._contracts.kernel.machine import OFFICER

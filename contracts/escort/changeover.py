@@ -4,8 +4,6 @@ The timeline is derived from the record alone. Version 4 stores it with its firs
 derive it on every read. Its steps are only those that the old record still knows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.escort import record as states

@@ -1,7 +1,5 @@
 """The warning that clients give about a reading of a closed movement. The TypeScript package has the same."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 
 CLOSED_READING = "the movement is closed, so this reading opens no finding; report a difference in a note with findings"

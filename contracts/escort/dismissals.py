@@ -1,7 +1,5 @@
 """Which answers set bad news about the goods aside on one officer's word. The contract and every reader ask here."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.timeline import BY_RULE, CONFIRMED, MISREAD, OF_VEHICLE, Finding, Timeline
 from comity._contracts.kernel.notes import Note
 

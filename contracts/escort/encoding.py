@@ -13,8 +13,6 @@ field name, inside the supplement. A reader skips the names that it does not kno
 Encodings are cached by value, and `True == 1`, so no field may mix booleans and integers.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping
 from dataclasses import fields

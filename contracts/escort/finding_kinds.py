@@ -3,8 +3,6 @@
 The contract (`rules.answers`), the summary, the gateway, the commands and the manual all read these rows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import Enum, StrEnum, auto
 from typing import Literal, NamedTuple

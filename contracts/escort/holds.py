@@ -1,7 +1,5 @@
 """Who holds a truck, and whether a stop was final before a barrier opened. The contract and every reader ask here."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.timeline import DEPARTING, HELD, OFFERED, Step, Timeline
 from comity._contracts.kernel.machine import ESEAL, OFFICER, TERMINAL, TRUCK

@@ -14,8 +14,6 @@ Versions 1 and 2 of `escort` share one table, and version 3 has its own. A relea
 belongs in the table of the next version. `INCIDENTS` has the codes of all versions, for code that reads records.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """What the contract and a lane must agree on: the steps of a lane, and when a truck stands before or behind each."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """When the first signature of a joint ruling lapses. The contract and every reader of a record ask here."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.timeline import Proposal, Timeline
 
 # Devices and deadlines cause these steps. They are no decisions, so a signature outlasts them.

@@ -4,8 +4,6 @@ Its fields lie in `Movement`, in the parts of `record_parts`, and in the `timeli
 the stored form of them all.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import lru_cache
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """The parts of a movement's record, other than its timeline. The order of their fields is part of the stored form."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 

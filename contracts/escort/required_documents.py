@@ -6,8 +6,6 @@ the road can be made good by another. From then on it only grows, unless the goo
 Only version 4 decides by this module. Later versions use `rules.crossing` and `rules.settlement`.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.declaration.record import load_declaration

@@ -13,8 +13,6 @@ mass at loading, and again at the start. If two trucks are loaded with the same 
 them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from operator import attrgetter
 

@@ -1,7 +1,5 @@
 """The events of earlier versions that are special cases of others. They stay accepted, but nothing teaches them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -12,8 +12,6 @@ about the batch. Untrusted bytes raise only `Malformed` or `Untrue`.
 The hash proves what the device reported and that it has not changed since, but not that the report is true.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass

@@ -6,8 +6,6 @@ lists hold what was seen and decided. Each entry has two times: when it happened
 Stored records have fixed the fields of these classes, so a new one goes into the `Additions`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, fields
 from operator import attrgetter
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The record of a requested trip, `trip/<reference>`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any, cast
 

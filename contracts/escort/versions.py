@@ -7,8 +7,6 @@ only acts on a payload field needs no flag of its own, because `payloads` admits
 Every flag is true in the newest version. To read today's rules, skip the branches for a false flag.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from comity._contracts.governance.record import contract_version

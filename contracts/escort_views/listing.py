@@ -1,7 +1,5 @@
 """How movements are listed, and who must act on them next."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Converts a movement record to the JSON view that the gateway returns."""
 
-from __future__ import annotations
-
 from typing import cast
 
 from comity._contracts.escort.account import account_of, balance_of

@@ -1,7 +1,5 @@
 """What the importing side must see to free the trucks of an export, and its task to do so."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The part of a movement's JSON view that shows its timeline. Every entry has `happened_ms` and `recorded_ms`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 

@@ -11,8 +11,6 @@ No node's clock decides. Overlaps are in block time, since heights have no predi
 lists: the membership removes a node, and a stolen CA is replaced without overlap.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

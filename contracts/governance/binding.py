@@ -5,8 +5,6 @@ any role that the parameter `bound_roles` lists. Under earlier versions executio
 replay as they were executed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from comity._contracts.governance.record import ROOT

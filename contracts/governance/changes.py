@@ -8,8 +8,6 @@ Never change these rules in a released version of `governance`, not even a limit
 would decide the same proposal differently. Add a new contract version instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any

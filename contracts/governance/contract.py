@@ -19,8 +19,6 @@ This is the whole table of the newest version. Each function is in the module of
 `payloads` has the fields. Earlier versions are in `history`.
 """
 
-from __future__ import annotations
-
 from comity._contracts.governance.payloads import SCHEMAS, parse_proposal_id
 from comity._contracts.governance.record import (
     APPROVED,

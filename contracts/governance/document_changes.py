@@ -1,7 +1,5 @@
 """The changes that define a kind of document, or require one of certain goods. They exist since version 4."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

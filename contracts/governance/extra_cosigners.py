@@ -4,8 +4,6 @@ The policy text is in the record `governed/further`; `governed/now/further_cosig
 when.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._contracts.governance.record import last_change_key

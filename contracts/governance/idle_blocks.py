@@ -1,7 +1,5 @@
 """When a block without statements is recorded, so that an idle ledger reaches the height of an approved proposal."""
 
-from __future__ import annotations
-
 from comity._contracts.governance.record import contract_version, schedule
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import StateView, WorkingSet

@@ -1,7 +1,5 @@
 """Reads from the state all decisions about log keys, registrar keys and further cosigners that have taken effect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

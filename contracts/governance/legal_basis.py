@@ -12,8 +12,6 @@ day begins at midnight in the recognising authority's country. An article with a
 format.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._contracts.kernel.canonical import canonical_text

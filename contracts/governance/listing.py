@@ -1,7 +1,5 @@
 """How proposals are listed, and whose registrar must decide on them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.governance.record import OPEN, Proposal, authorities

@@ -4,8 +4,6 @@ A change is valid by the registrars' signatures alone (`ledger.tlog.membership`)
 decision is on the ledger too. An audit reports changes without such a decision.
 """
 
-from __future__ import annotations
-
 from comity._contracts.governance.changes import membership_text
 from comity._contracts.governance.record import IN_FORCE, last_change_key, load_proposal
 from comity._contracts.kernel.working_set import StateView, UnreadableRecord, WorkingSet

@@ -1,7 +1,5 @@
 """The payloads of `governance.*`. The subject of a statement is the id of the proposal."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Any

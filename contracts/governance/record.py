@@ -16,8 +16,6 @@ per topic can be pending. A proposal's `previous` names the one that changed eac
 can be followed without an ever-growing list.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, cast
 

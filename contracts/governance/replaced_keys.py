@@ -5,8 +5,6 @@ The ledger counts the wait in blocks. On an idle network it may have no end, if 
 without overlap may be in a thief's hands.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._contracts.governance.changes import fields_of, topic_of

@@ -1,7 +1,5 @@
 """Tells which documents were required at an earlier time, from the proposals that have changed that since."""
 
-from __future__ import annotations
-
 from comity._contracts.governance.changes import fields_of, topic_of
 from comity._contracts.governance.document_changes import requirement_topic
 from comity._contracts.governance.record import last_change_key, load_proposal

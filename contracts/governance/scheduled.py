@@ -1,7 +1,5 @@
 """Brings approved proposals into force, in the first block that reaches their height."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.governance.changes import ChangeContext, take_effect

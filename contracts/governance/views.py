@@ -1,7 +1,5 @@
 """Converts proposals to the JSON views that the gateway returns."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.governance.changes import fields_of, topic_of

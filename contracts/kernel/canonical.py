@@ -8,8 +8,6 @@ Every validator gets the same result, whichever Unicode version its Python has. 
 Unicode 3.2 are not allowed: a newer Python might normalise them differently.
 """
 
-from __future__ import annotations
-
 from unicodedata import normalize, ucd_3_2_0
 
 # Exempt from NFKC: it is on the keyboards of the countries that use it, and resembles no other character.

@@ -6,8 +6,6 @@ build today, so that goods with the declared mass are not reported as too heavy.
 state it.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

@@ -5,8 +5,6 @@ the statement is rejected, or the record is left out of an index. An error that 
 contained, because other machines would get another result.
 """
 
-from __future__ import annotations
-
 import traceback
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ outcome of another contract. `check_contract` raises `InvalidContract` and names
 of guards and effects is not checked here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import fields
 

@@ -7,8 +7,6 @@ the parameters `posts` and `zones` are derived from it, so no fact is stated twi
 Validators run these checks, so never change what they accept once a release has them.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping

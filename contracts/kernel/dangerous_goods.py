@@ -5,8 +5,6 @@ compatibility group for explosives. Whether a number exists or matches the class
 tables.
 """
 
-from __future__ import annotations
-
 import re
 
 from comity._contracts.kernel.identifiers import IdentifierError

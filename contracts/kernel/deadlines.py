@@ -10,8 +10,6 @@ with room. Without this limit, a participant could make so many movements due at
 state's size limit and halt every validator.
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from collections.abc import Iterator
 from typing import Any, cast

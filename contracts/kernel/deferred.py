@@ -4,8 +4,6 @@ Neither has any part in executing a statement, so they stay outside the code tha
 `module:attribute`, below `comity._contracts`. It is imported on first use.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 from pkgutil import resolve_name

@@ -1,7 +1,5 @@
 """Derives a contract's earlier version from the next one, so that only the newest is stated whole."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Any

@@ -7,8 +7,6 @@ slots but is not frozen. The finished draft is then given the frozen class. Draf
 Classes with `__post_init__` or with fields excluded from `__init__` are not supported; `make_replacer` refuses them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import fields, make_dataclass, replace
 from operator import attrgetter

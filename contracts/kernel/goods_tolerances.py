@@ -4,8 +4,6 @@ The value is `none`, or entries such as `10:15 2701:30`: the first digits of a H
 of the quantity. The longest matching code applies. A load of several kinds has the smallest of their tolerances.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Keeps harmless notes from filling a record. `declaration` 6 and `escort` 10 use this, so it must never change."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, NOTE_KINDS, Note

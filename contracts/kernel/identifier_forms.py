@@ -5,8 +5,6 @@ character sets so that the schema is self-contained. Check digits, dates and num
 parser.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -8,8 +8,6 @@ Only formats and check digits are checked. Whether a customs office, tariff line
 operator's reference tables.
 """
 
-from __future__ import annotations
-
 import datetime
 import unicodedata
 from collections.abc import Callable

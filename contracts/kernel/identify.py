@@ -12,8 +12,6 @@ data that will be signed: it returns the text unchanged, or raises an error that
 Whether the thing exists is answered by the ledger (`comity find`) and the operator's reference tables.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, fields, replace

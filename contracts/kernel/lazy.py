@@ -1,7 +1,5 @@
 """A dictionary whose values are computed on first use."""
 
-from __future__ import annotations
-
 from collections import UserDict
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ Functions that take a `WorkingSet` may read other records from it, and must not 
 tracked: a record is listed again whenever one of them changes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

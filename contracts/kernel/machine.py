@@ -15,8 +15,6 @@ event and `Machine.states` for a state. `contracts.kernel.contract_validation` r
 them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Protocol

@@ -3,8 +3,6 @@
 Those forms must never change. Give any new meaning an event, as `retract_note` has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from hashlib import sha256
 from typing import Any, Final, Literal

@@ -10,8 +10,6 @@ pending result or a reference, even to a closed record. It blocks no step, but i
 that customs has begun to recover duties.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ Block time is UTC. A legal basis applies from midnight of the country that cites
 date of the country that gave it. The difference from UTC is a governed parameter, because countries change it by law.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 

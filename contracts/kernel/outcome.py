@@ -8,8 +8,6 @@ to 120 in numeric order, with 122 after 116), then the contract's checks.
 Ranges: 0 accepted, 1xx statement and registry, 2xx declaration, 3xx escort, 4xx governance, 5xx documents, 9xx kernel.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 

@@ -11,8 +11,6 @@ differently. Add a new version of `governance` instead. A new parameter names th
 version has halted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import lru_cache

@@ -11,8 +11,6 @@ and therefore a new contract version.
 `end` also cancels the record's deadline. `plain_contract` assembles the contract.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, ClassVar

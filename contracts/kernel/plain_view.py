@@ -4,8 +4,6 @@ A view contains strings, integers, booleans, null, lists and maps with string ke
 are Unix milliseconds. `pending` lists the events that a record is waiting for, and from whom.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.kernel.listing import Task

@@ -4,8 +4,6 @@ A letter that looks like a Latin one is always written as that, so that two came
 letters are listed, because Python's Unicode tables change between releases.
 """
 
-from __future__ import annotations
-
 from comity._contracts.kernel.identifiers import IdentifierError, Vehicle, parse_vehicle
 
 # The capitals of Russian, Kazakh, Kyrgyz, Mongolian, Tajik and Uzbek that have no look-alike.

@@ -3,8 +3,6 @@
 Released versions accept only `REASON_CODES_1`, so a new code needs a new contract version before it can be sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

@@ -38,8 +38,6 @@ valid key can read its own record, and a customs lane can read those of the othe
 crossings is reserved for customs and auditors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any

@@ -5,8 +5,6 @@ contract version. A released version that read them would then decide old statem
 reject its own history. Each name here ends in the first version that used it; a version that needs more gets its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
 

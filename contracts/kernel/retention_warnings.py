@@ -5,8 +5,6 @@ that could identify a person, and advises what to write instead. Schemas, forms 
 docs/explanations/privacy.md#what-can-never-be-erased explains who can read these fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

@@ -10,8 +10,6 @@ Each type also has a JSON Schema description (`contracts.reference.json_schema` 
 may allow more than the check, never less; a test compares the two.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """States a contract's transitions as a table that has each event's states, senders, guards and effect in one row."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -12,8 +12,6 @@ country's code, or a Chinese trailer without 挂. A form asks you to confirm suc
 unless customs have already attested that vehicle.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

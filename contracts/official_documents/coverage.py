@@ -25,8 +25,6 @@ If a declaration cites a document that is not required, that document never stop
 are still written off against it, even beyond its quantity.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

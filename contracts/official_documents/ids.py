@@ -5,8 +5,6 @@ signs, in capitals, with one hyphen for any punctuation, and with Latin letters 
 The rules use no Unicode tables, because validators must agree whatever version of Python they run.
 """
 
-from __future__ import annotations
-
 import re
 from hashlib import sha256
 

@@ -10,8 +10,6 @@
 | `documents/held/<kind>/<participant>` | the documents that apply to everything that their holder does |
 """
 
-from __future__ import annotations
-
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import EXHAUSTED, EXPIRED, REPLACED, WITHDRAWN, load_document
 

@@ -24,8 +24,6 @@ The issuer can extend a document with `renew`, or replace it with `issue --repla
 have used. In both cases, the partner must recognise the document again.
 """
 
-from __future__ import annotations
-
 from dataclasses import astuple, dataclass, fields
 from typing import Any, cast
 

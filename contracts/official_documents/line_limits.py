@@ -3,8 +3,6 @@
 Only version 2 of `document` writes the row, and only for a document with a line that states a mass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 

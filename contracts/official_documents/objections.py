@@ -1,7 +1,5 @@
 """Finds what customs hold against a document. `document` 4 and `escort` since 11 use this, so it is frozen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from comity._contracts.kernel.notes import notes_of

@@ -3,8 +3,6 @@
 The row `documents/overdrawn/<id>` has the time of the mark, and the authorities that have yet to acknowledge it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import cast
 

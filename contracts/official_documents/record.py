@@ -4,8 +4,6 @@ Two state machines change it. The issuing side decides `state`, and the other si
 while it is valid and recognised, so neither side alone can satisfy a requirement.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, cast
 

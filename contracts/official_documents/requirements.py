@@ -4,8 +4,6 @@ A rule is a text: `all`, or the beginnings of tariff codes separated by spaces. 
 longest match decides. So `10 12 -1006` is cereals and oilseeds, except rice.
 """
 
-from __future__ import annotations
-
 import re
 
 from comity._contracts.kernel.identifiers import IdentifierError

@@ -3,8 +3,6 @@
 Lists depend on it. If they read the record, every truck that starts would have all others with that document relisted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from typing import Any, NamedTuple, cast

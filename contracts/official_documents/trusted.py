@@ -1,7 +1,5 @@
 """Tells whether a declarant is a trusted trader, such as an authorised economic operator."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from comity._contracts.kernel.working_set import WorkingSet

@@ -1,7 +1,5 @@
 """Converts documents and their coverage of a consignment to the JSON views that the gateway returns."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._contracts.kernel.notes import notes_of, notes_view

@@ -4,8 +4,6 @@ The row `documents/used/<mrn>` lists the uses of a movement. Guarantee: the `use
 that name it or a document that it replaced. Every change goes through `set_uses`, which keeps that true.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

@@ -51,8 +51,6 @@ differ after an outage, or if a joint ruling states the true time. If a finding 
 the word `rule`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -25,8 +25,6 @@ the file, which has the result of them all. The statements' own signatures are n
 checked them before they cosigned, and an [audit](docs/reference/audit.md) checks them again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from decimal import Decimal

@@ -3,8 +3,6 @@
 The field names are stable. Nothing is verified here: use these facts only if the certificate is valid.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.declaration.citations import Citation, citations_of, noted_citation

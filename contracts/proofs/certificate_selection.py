@@ -25,8 +25,6 @@ is missing. Of the other statements, the gateway keeps the first and last 32 of 
 still proves state, custody, incidents and customs seals.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace

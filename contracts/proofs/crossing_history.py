@@ -14,8 +14,6 @@ A missing statement that changed no state (a note, a harmless incident) is not d
 are not checked again; both authorities checked them.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, fields

@@ -31,8 +31,6 @@ The fullest kind of pass, [form 3](docs/reference/proof-formats.md#crossing-pass
 trailer and the tolerances, which [an offline lane](docs/reference/lanes.md#offline) needs to check the load.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 The certificate proves each disclosure's statement, so the disclosure's own proof is not needed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from hashlib import sha256

@@ -17,8 +17,6 @@ A disclosure does not show that the content is still in force (`NOT_CHECKED`), o
 recipient can pass it on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any

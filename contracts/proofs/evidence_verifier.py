@@ -1,7 +1,5 @@
 """Verifies an evidence bundle for `comity verify`, using the checks of `ledger.evidence.check`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._contracts.proofs.assessment.proofs import assess_evidence

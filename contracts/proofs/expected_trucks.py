@@ -1,7 +1,5 @@
 """What a border lane may learn of a movement ahead of time, so that it can work through an outage."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from hashlib import sha256
 from itertools import zip_longest

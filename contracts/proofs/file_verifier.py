@@ -37,8 +37,6 @@ A crossing pass in a newer format opens no gate until the gate's software is upd
 cannot make a pass merely look newer.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Sequence

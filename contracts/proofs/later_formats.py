@@ -6,8 +6,6 @@ edited tag thus hides no failure. A later format must keep the known members, or
 The browser takes no evidence or disclosures. The format of a pass is signed, so `crossing_pass` reads that itself.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What form 3 adds to a crossing pass: the part of the record with which the contract compares a lane's readings."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from comity._ledger.errors import Malformed

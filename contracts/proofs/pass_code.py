@@ -7,8 +7,6 @@ Each pass has one text. Line breaks, a byte order mark and lower case (Caps Lock
 was Russian, `WrongKeyboardLayout` says what to do, so that nobody suspects the truck. Nothing is verified here.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from comity._ledger.errors import Malformed

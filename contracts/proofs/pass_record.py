@@ -4,8 +4,6 @@ An offline lane has no rules of its own: it runs the contract's `record_reading`
 no lots, because the validators have judged the declarations and documents before they signed the pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from itertools import cycle

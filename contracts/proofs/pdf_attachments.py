@@ -4,8 +4,6 @@ They are embedded files (ISO 32000-2, 7.11.4), and are known by their suffixes. 
 `api/verify/pdf_attachments.js` reads them too.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Sequence
 from io import BytesIO

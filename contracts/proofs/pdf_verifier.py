@@ -16,8 +16,6 @@ the exit status then cover only the movements that the verifier names. If you ch
 disclosed names and prices are not sent to the gateway.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ never raises an exception.
 The rules are those of `ledger.tlog.receipt`, `ledger.state.status_proof` and `contracts.proofs.crossing_pass`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any

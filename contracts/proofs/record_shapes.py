@@ -11,8 +11,6 @@ A shape describes a decoded value by these members, each of which applies only t
 - `numbers`: how many fields are known, in an array that alternates their numbers and values.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass
 from typing import Any

@@ -8,8 +8,6 @@ The exception is a ruling on a list of movements under `escort` 5. It would show
 for it. Incidents and seals are those of the record, whichever statements are there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any

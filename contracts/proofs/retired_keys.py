@@ -4,8 +4,6 @@ Whoever has the retired keys can sign any tree that is smaller than their pin. O
 from the real one, so without them the report says that this was not checked.
 """
 
-from __future__ import annotations
-
 from comity._contracts.proofs.assessment.result import NOT_AUTHENTIC
 from comity._contracts.proofs.verifier_types import Context, Verification
 from comity._ledger.tlog.proof_check import Check, Verdict

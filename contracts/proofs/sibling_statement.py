@@ -1,7 +1,5 @@
 """Finds the statement that was saved beside its proof."""
 
-from __future__ import annotations
-
 import glob
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What the proof of one statement shows: who signed what, and when. `api/verify/payload_text.js` has the same lines."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

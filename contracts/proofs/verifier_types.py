@@ -1,7 +1,5 @@
 """The input and result types shared by all file verifiers (`contracts.proofs.file_verifier`)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol

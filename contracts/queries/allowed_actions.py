@@ -8,8 +8,6 @@ The guards run as usual, but with placeholders for the payload and the state. A 
 inconclusive; one that decides from the record alone is final.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, NoReturn

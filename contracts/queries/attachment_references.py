@@ -3,8 +3,6 @@
 The result depends on the statement alone, which may be one that no contract has checked yet.
 """
 
-from __future__ import annotations
-
 from comity._contracts.kernel.note_roles import note_role
 
 _HASH_BYTES = 32

@@ -7,8 +7,6 @@ given to `replace_times` are kept exactly.
 Nothing is verified here. Unreadable entries, and blocks without a block record, are skipped.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Iterable
 from dataclasses import dataclass, field

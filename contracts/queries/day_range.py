@@ -15,8 +15,6 @@ its offset: `2027-01-02T00:00:00+08:00`.
 Monthly figures, exported tables and audits have their periods in UTC, and refuse a bound with an offset.
 """
 
-from __future__ import annotations
-
 import datetime
 from typing import NamedTuple
 

@@ -24,8 +24,6 @@ The **time at the border** is the median time from a truck's arrival at the bord
 post, its time starts again. The console shows the figure for today, and for the seven days before.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 import struct

@@ -5,8 +5,6 @@ Many kinds of statement can do that, and a joint ruling can end other movements 
 trip has not ended until it is discharged. If an ending is undone, the trip can end again.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

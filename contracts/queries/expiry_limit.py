@@ -1,7 +1,5 @@
 """The limit on an issuer's documents that have yet to expire. A validator's intake and dry runs both apply it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from comity._contracts.kernel.outcome import Outcome

@@ -5,8 +5,6 @@ up. Equal fingerprints are a hint: consignments that differ only in their goods 
 Nothing hashed depends on this, but validators store fingerprints in their index: changing them hides earlier imports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from hashlib import sha256
 from typing import Any

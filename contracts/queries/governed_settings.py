@@ -3,8 +3,6 @@
 The state cannot be listed, so the caller first reads the records that the `*_keys` functions name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, cast
 

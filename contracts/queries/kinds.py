@@ -1,7 +1,5 @@
 """Selects kinds of statement by the names that users write."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Collection, Iterable
 

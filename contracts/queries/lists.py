@@ -23,8 +23,6 @@ them. Declarations, movements and participants have lists with further facets; a
     citations      the goods of another ledger that are cited, or `open`  by UCR
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import fields
 from functools import cache

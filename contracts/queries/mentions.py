@@ -8,8 +8,6 @@ A record is also found by its subject, and by the text fields that its contract'
 payloads of the registry and governance are not covered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache
 from itertools import islice

@@ -1,7 +1,5 @@
 """The values that filters accept, and the advice for one that is misspelt."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Refuses at intake, and in dry runs, the notes that could fill a record or push a recall out of it."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import load_movement

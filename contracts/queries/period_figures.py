@@ -1,7 +1,5 @@
 """Collects the figures of a period from the records that an audit has verified. It defines none of them itself."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The tare that the register gives a truck, for a plan or an amendment to state."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -32,8 +32,6 @@ recall, or a recall that includes this crossing. It is also so if, since the rea
 got an adverse note, or its key of that time has been suspended or revoked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 

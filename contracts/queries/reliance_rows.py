@@ -10,8 +10,6 @@
 Positions are most statements, so those of one trip share a row for each quarter of an hour.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from comity._contracts.kernel.recall_notes import RECALL, recalling_id

@@ -7,8 +7,6 @@ The route between two places is a straight line, so a plan that means a specific
 allowed because nothing here is hashed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

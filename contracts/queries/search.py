@@ -4,8 +4,6 @@ Both the query and the indexed text are folded: case, spaces, punctuation and lo
 The index has the folded text from each position at which a query may begin, so a search is one range scan.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

@@ -1,7 +1,5 @@
 """What the signer of a statement should know although the ledger accepts it. The console translates these texts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -13,8 +13,6 @@ Validators refuse to enrol or change a terminal unless it meets these rules:
 [Terminals of earlier releases](docs/reference/old-data.md#terminals) keep working.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from enum import StrEnum
 from typing import Any

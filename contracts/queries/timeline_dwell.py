@@ -23,8 +23,6 @@ time for which that offer stood unanswered counts only in the total, `border`.
 - The count of `waiver` is the number of waived inspections. `border_not_waived` appears only beside `border_waived`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """Tells whether a ledger has movements whose record holds their timeline (`escort` 4 and later)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from comity._contracts.governance.record import last_change_key

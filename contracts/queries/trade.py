@@ -4,8 +4,6 @@ The result depends only on the records and uses only integers, so validators and
 `contracts.queries.figures.trade` defines each declaration's contribution.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from functools import partial

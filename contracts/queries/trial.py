@@ -1,7 +1,5 @@
 """Executes statements that nobody has signed yet, to tell what the ledger would do with them. Nothing is stored."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Combines the listings of all contracts into the tasks and the priority of one record."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache

@@ -3,8 +3,6 @@
 An outcome that belongs to one contract is described in that contract's terms.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._contracts.catalogue import CONTRACTS

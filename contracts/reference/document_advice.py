@@ -1,7 +1,5 @@
 """What each outcome about official documents means, and what to do about it."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.outcome import Outcome
 
 DOCUMENT_ADVICE: dict[Outcome, tuple[str, str]] = {

@@ -7,8 +7,6 @@ A schema allows everything that the contracts accept. The contracts may still re
 the record's state or the sender.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.catalogue import CONTRACTS, newest_versions

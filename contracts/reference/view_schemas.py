@@ -3,8 +3,6 @@
 The schemas allow further members, because a later release may add some.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin, get_type_hints, is_typeddict

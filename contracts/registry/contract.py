@@ -8,8 +8,6 @@ This is the whole table of the newest version. Each function is in the module of
 `payloads` has the fields. Earlier versions are in `history`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

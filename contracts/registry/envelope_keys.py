@@ -8,8 +8,6 @@ A replaced key stays in the record with the time of its replacement. An envelope
 still open old envelopes. The record keeps the last `MAX_KEPT_KEYS` keys; the log has them all.
 """
 
-from __future__ import annotations
-
 import hashlib
 from dataclasses import dataclass
 from typing import Any, cast

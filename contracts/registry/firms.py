@@ -9,8 +9,6 @@ of 64, the first firm can take 16 entries, and the second then 8. A statement be
 Here a *firm* is anybody but customs, so yards, trucks, seals and agencies count too.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

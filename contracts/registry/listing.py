@@ -1,7 +1,5 @@
 """How participants are listed and found."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.listing import Listing, Summary
 from comity._contracts.registry.record import ACTIVE, Participant
 

@@ -1,7 +1,5 @@
 """The payloads of `registry.*`. The subject is the participant's id."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.kernel.identifiers import parse_participant_id, parse_place

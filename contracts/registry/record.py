@@ -1,7 +1,5 @@
 """The registry's records (participants, their keys, authorities): encoding, state keys and loading."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, cast
 

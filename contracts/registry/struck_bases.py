@@ -1,7 +1,5 @@
 """Legal bases that one authority has declared void for itself, with `registry.strike_basis`."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._contracts.kernel.canonical import canonical_text

@@ -4,8 +4,6 @@ When a company is bought or merged, its open declarations must still be handled.
 successor. Existing records keep the original id.
 """
 
-from __future__ import annotations
-
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity._ledger.cbor import decode
 

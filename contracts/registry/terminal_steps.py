@@ -15,8 +15,6 @@ Enrol customs' own scanners and check scales for `control`, or they count as yar
 sees of any trip. One that is enrolled for `offer` or `accept` may also refuse a handover, and take a truck back.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 from comity._contracts.kernel.machine import OFFICER, TERMINAL, Issuer

@@ -1,7 +1,5 @@
 """Converts a participant to the JSON view that the gateway returns."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.notes import notes_of, notes_view
 from comity._contracts.kernel.plain_view import hex_view
 from comity._contracts.registry.record import Participant

@@ -26,8 +26,6 @@ Once a suspended key is resumed, it is enough to send the second signature again
 and its acceptance, or to the readings of two scales, because each of those takes effect by itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import StrEnum
 

@@ -3,8 +3,6 @@
 A request has the fields of a plan that a carrier knows. `escort.plan` names it in `request`, which closes it.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.escort.payloads.events import schemas

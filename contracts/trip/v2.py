@@ -1,7 +1,5 @@
 """Version 2 of the `trip` contract: a request takes every plate that a plan of `escort` 6 takes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.escort.payloads.events import with_any_plate

@@ -1,7 +1,5 @@
 """Version 3 of the `trip` contract: a request can state its containers' tares, and that a crane loads them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.escort.payloads.lanes import CONTAINER_FIELDS

@@ -1,7 +1,5 @@
 """Whether and when a movement crossed, and on which vehicle."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.account import account, last_handover
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement

@@ -1,7 +1,5 @@
 """Decides whether an answered finding still stands. The outcome counts, and not the order in which it was noticed."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.timeline import (
     BREACH,
     CONFIRMED,

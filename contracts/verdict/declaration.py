@@ -1,7 +1,5 @@
 """Adds up the summaries of a declaration's movements."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

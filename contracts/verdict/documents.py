@@ -1,7 +1,5 @@
 """Judges a truck by its official documents, as `later_events` describes. `api/verify/documents.js` does the same."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -81,8 +81,6 @@ cancelled, it says "nothing released so far", because more may follow. The line 
 refused, and if the figures differ. Programs find the same facts in the assessment's field `imported`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.declaration import import_coverage as coverage

@@ -36,8 +36,6 @@ Records have a limited size. The verdict is `not_shown` if one could have lost t
   is older than the 64 finished trucks that the document's record lists, or the file lacks the document's replacement.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 An export's record has only the present lists, so this follows the statements of a certificate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -24,8 +24,6 @@ The summary's `masses_g` has a mass for each status of
 [the account](docs/reference/border-rules.md#the-account-of-the-goods), and `sent_back` for goods on their way home.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple, cast

@@ -1,7 +1,5 @@
 """Whose step is next on a movement."""
 
-from __future__ import annotations
-
 from comity._contracts.escort import record as states
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement

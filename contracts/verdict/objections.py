@@ -19,8 +19,6 @@ the trip awaits a laboratory then, or ever has findings. A trip that has not sta
 is cancelled or then made lighter. A satisfactory result frees no truck.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from comity._contracts.declaration.import_decisions import possibly_refuses

@@ -1,7 +1,5 @@
 """One fact that a reader of a record must know. It imports no contract, so that a single proof is verified quickly."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from enum import StrEnum

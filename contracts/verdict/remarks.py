@@ -4,8 +4,6 @@ A holder can leave statements and further records out of a certificate, but cann
 only from records, and each record that is absent gives a remark that it is not shown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any

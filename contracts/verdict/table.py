@@ -4,8 +4,6 @@ The browser's verifier gets this table from `make generate`. A test fails if a c
 here. A value that only a later release knows counts as adverse, so that an old verifier never calls it good.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 

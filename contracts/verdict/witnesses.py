@@ -30,8 +30,6 @@ change the verdict. It also has a notice if the tare was attested, but customs d
 trailer or container. Another vehicle may have crossed, so the tare is then shown as not attested.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

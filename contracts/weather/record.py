@@ -1,7 +1,5 @@
 """The record of declared weather, `weather/<reference>`, and the periods in which each side allows for it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 Each side decides for its own scales, with two officers. Once one side has done so, the other is asked to follow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The next officer's signature takes the place of one that does not count, and a further officer completes the pair.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.kernel.machine import Context, Transition, refusals, refuses

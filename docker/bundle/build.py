@@ -3,8 +3,6 @@
 Run it in a checkout that reaches a package index, on the architecture of the target machines (`make bundle`).
 """
 
-from __future__ import annotations
-
 import email
 import hashlib
 import platform

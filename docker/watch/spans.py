@@ -4,8 +4,6 @@ Takes OpenTelemetry's traces over HTTP (OTLP, protobuf) on loopback, at the endp
 names. Needs the extra `tracing`. Keeps nothing.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress

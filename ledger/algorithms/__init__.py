@@ -10,8 +10,6 @@ To add an algorithm, add a module with the same functions and list it in `_MODUL
 under a new version of `registry`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache

@@ -4,8 +4,6 @@ Botan's own Python module is the same thin layer, but it is not on PyPI and so c
 environment. The library is found where the system finds libraries, or at the path in COMITY_BOTAN_LIBRARY.
 """
 
-from __future__ import annotations
-
 import ctypes
 import ctypes.util
 import os

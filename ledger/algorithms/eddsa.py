@@ -11,8 +11,6 @@ would fork the ledger. So the library must pass a self-test (`check_libsodium`) 
 The pre-hashed and context variants and Ed448 are not supported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache, lru_cache
 

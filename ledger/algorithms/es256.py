@@ -9,8 +9,6 @@ is accepted. A signer whose hardware returns a high s replaces it by n - s, whic
 DER signatures, compressed points and other curves are not supported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 

@@ -9,8 +9,6 @@ each little-endian, 128 bytes; a signature is s || r, each big-endian, 128 bytes
 GOST is used for cosignatures only, not for statements. Other curves and 256-bit keys are not supported.
 """
 
-from __future__ import annotations
-
 import secrets
 from functools import cache
 from typing import TYPE_CHECKING

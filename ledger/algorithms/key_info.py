@@ -3,8 +3,6 @@
 Imported only when such a key is read or used, so verifiers never load asn1crypto.
 """
 
-from __future__ import annotations
-
 from typing import Any, ClassVar, NamedTuple
 
 from asn1crypto import core

@@ -6,8 +6,6 @@ hedged, as FIPS 204 recommends, so signing one message twice gives two different
 It is not used for statements: a signature is 38 times as long as an Ed25519 one, and every statement is kept for ever.
 """
 
-from __future__ import annotations
-
 import os
 
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm

@@ -4,8 +4,6 @@
 caller checks that the key has the algorithm that it needs.
 """
 
-from __future__ import annotations
-
 import binascii
 from base64 import b64decode, b64encode
 

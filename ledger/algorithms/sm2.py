@@ -6,8 +6,6 @@ and a signature r || s, big-endian, 64 bytes each.
 SM2 is used for cosignatures only, not for statements, encryption or key agreement.
 """
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Callable
 from functools import partial

@@ -6,8 +6,6 @@ the first byte of a message is the least significant.
 The 256-bit variant is not supported. Use it for small inputs only: a 64-byte block takes some tenths of a millisecond.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 BLOCK_BYTES = 64

@@ -8,8 +8,6 @@ learn the key. So it is only the fallback for machines without a native library.
 unmaintained, or advise against their own use. Verification uses no secret.
 """
 
-from __future__ import annotations
-
 import secrets
 import warnings
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ and costs as much as the tree is deep. Without the secret, nobody can make a fil
 Writes stay in memory until `commit`, which is atomic. One process has the file at a time.
 """
 
-from __future__ import annotations
-
 import hmac
 import marshal
 import sqlite3

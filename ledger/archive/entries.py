@@ -5,8 +5,6 @@ The checkpoint is verified under the policy. Each entry is proven against it bef
 `ledger.audit.run` verifies statements and executes them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 

@@ -15,8 +15,6 @@ the old one. A second export fetches only what is new, and reads only those old 
 `ledger.audit.run` verifies the signatures of statements and executes them.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress

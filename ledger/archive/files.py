@@ -3,8 +3,6 @@
 Every reader of tiles, from a folder or a web server, goes through `read_tile`, and so works while a mirror extends it.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Callable

@@ -7,8 +7,6 @@ its leaf hash.
 Proofs use the archive's checkpoint, even if the log has a newer one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

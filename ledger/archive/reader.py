@@ -1,7 +1,5 @@
 """Reads a log's entries by place or by time, and hands out none that it has not proven against the checkpoint."""
 
-from __future__ import annotations
-
 import datetime
 from bisect import bisect_left
 from collections.abc import Callable, Iterator

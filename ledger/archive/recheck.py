@@ -4,8 +4,6 @@ The next slice is noted beside the archive, which may contain no other files. Wh
 the slice begins at random: every file is then still reached, only not in order.
 """
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress

@@ -7,8 +7,6 @@ Does not: prove that no later step exists. It reports when the checkpoint was co
 knows of a change that its key history lacks.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Protocol
 

@@ -3,8 +3,6 @@
 Each batch is proven before it is yielded, so the caller may act on it at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple, cast
 

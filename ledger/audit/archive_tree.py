@@ -4,8 +4,6 @@ A missing or unreadable file raises Malformed, which names the file. Nothing is 
 results with a signed root.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

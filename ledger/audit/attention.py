@@ -27,8 +27,6 @@ The report counts all events of each kind. Its text lists the newest 10, the HTM
 a period lists only its own events, and every other audit lists those of the whole log.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field

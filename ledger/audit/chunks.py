@@ -8,8 +8,6 @@ Invalid archive content never raises an exception here; it becomes a fault in th
 data, so this can run in other processes.
 """
 
-from __future__ import annotations
-
 import marshal
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

@@ -17,8 +17,6 @@ the blocks that have no saved state. If the archive has no saved states, use `--
 run code. Start the scheduler and the workers with `--host` and `--dashboard-address 127.0.0.1:0`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Generator, Iterator, Sequence
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ Consecutive missing files count as one fault. `ledger.audit.report` limits how m
 followed. `ledger.audit.tree` compares the hashes.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import re

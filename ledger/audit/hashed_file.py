@@ -6,8 +6,6 @@ are in the order of the map: key length in two bytes, key, value length in four 
 Files are written atomically. The checksum does not protect against tampering: an attacker can recompute it.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

@@ -7,8 +7,6 @@ the statements are checked for duplicates, as in every audit.
 A merged result has no fault. Otherwise `SegmentMismatch` gives the reason, and says whether the saved states are wrong.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 

@@ -18,8 +18,6 @@ higher. This is checked where it matters: when the hash has no sibling left.
 The caller supplies the trusted root.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import cache
 from hashlib import sha256

@@ -4,8 +4,6 @@ Results come in order, each once. Only a few per process are in flight, so memor
 main process does its work. `ledger.audit.dask` does the same on a cluster.
 """
 
-from __future__ import annotations
-
 import atexit
 import gc
 import multiprocessing

@@ -9,8 +9,6 @@ checked to the end.
 The caller supplies the contracts, as a `Replay`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Protocol

@@ -10,8 +10,6 @@ concerned, and lists up to 1,000 faults for each check. A check that could not r
 a fault's `code` is stable, or null; its `message` may change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 from enum import IntEnum, StrEnum

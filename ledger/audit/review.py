@@ -1,7 +1,5 @@
 """What an audit reports about movements. The contracts judge them, and the audit only supplies the state."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Protocol

@@ -33,8 +33,6 @@ You can update the archive during an audit. An audit's memory use is constant, b
 bytes for each statement, to `TMPDIR`.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import closing

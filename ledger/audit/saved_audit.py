@@ -28,8 +28,6 @@ also needs the same trust file, or an update of it. An archive that does not con
 [check 8](#the-checks) (`root`), and is audited from the start.
 """
 
-from __future__ import annotations
-
 import stat
 import sys
 from array import array

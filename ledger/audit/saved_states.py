@@ -29,8 +29,6 @@ release of Comity, which `--states` then replaces.
 entries.
 """
 
-from __future__ import annotations
-
 import re
 import stat
 from collections import deque

@@ -1,7 +1,5 @@
 """What an audit covered, if it did not execute the whole log itself."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -11,8 +11,6 @@ can run in other processes and on other machines.
 `ledger.audit.merge` checks that consecutive segments fit together.
 """
 
-from __future__ import annotations
-
 import zlib
 from array import array
 from dataclasses import dataclass, field, replace

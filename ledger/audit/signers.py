@@ -8,8 +8,6 @@ skipped and none is reported too early.
 `ledger.audit.tree` recomputes the root, and `ledger.audit.replay` finds the changes that the log approved.
 """
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 

@@ -8,8 +8,6 @@ temporary file, and are read back when needed.
 state does not outlive the process.
 """
 
-from __future__ import annotations
-
 import os
 import sqlite3
 import tempfile

@@ -5,8 +5,6 @@ computation continues with the right one. So one changed byte is one fault, and 
 above.
 """
 
-from __future__ import annotations
-
 from comity._ledger.archive.files import FILE_MISSING, read_tile_file
 from comity._ledger.audit.chunks import UNKNOWN_LEAF, CheckedBundle, subtree_root
 from comity._ledger.audit.report import AuditCheck, FaultList

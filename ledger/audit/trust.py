@@ -1,7 +1,5 @@
 """What an audit does with trust files: the auditor's own, and the one that the archive hands out."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from dataclasses import replace

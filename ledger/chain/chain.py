@@ -17,8 +17,6 @@ This module does not validate statements (`contracts` does, and supplies the cha
 Every block ends with its block record, so the log's last entry is always a block record or the genesis record.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

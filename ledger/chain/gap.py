@@ -5,8 +5,6 @@ missing bundle (`ledger.chain._summaries`). So it can execute blocks. A read who
 raises `OldEntriesMissing`: it never gives a partial answer.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._ledger.chain.store_keys import GAP

@@ -15,8 +15,6 @@ first, so that no program mistakes a partial merge for a ledger; the new head is
 `merge_increment` starts again and reaches the same result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 import cbor2

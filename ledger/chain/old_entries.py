@@ -10,8 +10,6 @@ Guarantees: nothing is written before it is verified, and each write is atomic w
 writes are synced, because a later write could otherwise survive a power cut without an earlier one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._ledger.chain import summary as _summary

@@ -17,8 +17,6 @@ executes the rest itself.
 This module does no networking, and holds one piece in memory at a time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -27,8 +27,6 @@ Only the writes of `finish` are synced. LevelDB keeps writes in order, so after 
 state or cannot be opened. After `finish`, close and reopen the store before using it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256

@@ -5,8 +5,6 @@ keeps its own records in the same store under readable names. Numbers are eight 
 numeric order.
 """
 
-from __future__ import annotations
-
 from comity._ledger import cbor
 from comity._ledger.errors import Misuse
 from comity._ledger.merkle import TILE_WIDTH

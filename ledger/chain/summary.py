@@ -10,8 +10,6 @@ that a list omits none. Putting the digest into the state would add a write to e
 ledgers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from hashlib import sha256
 

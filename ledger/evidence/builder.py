@@ -4,8 +4,6 @@ The result is a canonical bundle, or nothing if there is no contradiction. The c
 `ledger.evidence.check` before passing it on. Faults are not searched for here; the audit finds them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import islice

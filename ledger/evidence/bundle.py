@@ -11,8 +11,6 @@ anything is parsed. The id of a bundle is the SHA-256 of its bytes.
 `ledger.evidence.check` verifies the evidence.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from enum import Enum

@@ -14,8 +14,6 @@ The checks do not show which of two histories is right, or who used a key: its o
 `NOT_CHECKED` says so to the reader. A key that no policy names does not count as a signer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any

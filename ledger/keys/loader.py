@@ -6,8 +6,6 @@
 A key file may contain such a URI instead of a key, so a hardware key can be used in a folder of key files.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ OpenSSL and `cryptography` refuse these files, because they do not know the key'
 decrypt a key by any other scheme than the CA's, SHA-1 with triple DES.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 from typing import Any

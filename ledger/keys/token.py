@@ -19,8 +19,6 @@ After a wrong PIN, a validator exits with status 2. Without their token, command
 bridges and mirrors wait.
 """
 
-from __future__ import annotations
-
 import contextlib
 import queue
 import secrets

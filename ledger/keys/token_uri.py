@@ -26,8 +26,6 @@ can store those of officers, carriers and devices. A validator signs twice for e
 about 20 delays finality.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from dataclasses import dataclass, field

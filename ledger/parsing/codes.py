@@ -4,8 +4,6 @@ Both tables are for `str.translate`. `LOOK_ALIKES` maps Cyrillic letters to the 
 `RUSSIAN_KEYS` recovers text that a person or scanner typed while the keyboard layout was Russian.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Collection

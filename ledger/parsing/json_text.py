@@ -7,8 +7,6 @@ Duplicate fields are refused. Numbers must be integers, because signed data has 
 `contracts.kernel.schema` validates the fields.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator

@@ -4,8 +4,6 @@ The header row is found by its column names, and the separator that finds it is 
 columns are identified by their order.
 """
 
-from __future__ import annotations
-
 import csv
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ No encoding is ever guessed. Most bytes are valid in several code pages, so a gu
 signed for ever.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 import unicodedata

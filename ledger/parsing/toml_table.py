@@ -3,8 +3,6 @@
 Each key is removed as it is read, and `end` refuses those that are left, so a typing error never selects a default.
 """
 
-from __future__ import annotations
-
 import copy
 import difflib
 from abc import ABC, abstractmethod

@@ -7,8 +7,6 @@ The standard parser has no limits either. A dotted key costs it memory in the sq
 about a kilobyte, and each digit of a number over a hundred bytes. So the text is measured before it is parsed.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from functools import cached_property

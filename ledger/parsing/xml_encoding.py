@@ -3,8 +3,6 @@
 A byte order mark overrides the declaration, which a program may have kept when it saved the document anew.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 

@@ -12,8 +12,6 @@ holder asked about. So a proof can neither leave out a changed record, nor show 
 Does not: check the checkpoint's signatures, or show whether a newer checkpoint exists.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from hashlib import sha256

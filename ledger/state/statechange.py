@@ -10,8 +10,6 @@ Guarantees: as in `StateBuilder`, malformed and out-of-order records are refused
 comparing the root at the end. One chunk changes a bounded number of records.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator, Mapping
 from hashlib import sha256

@@ -19,8 +19,6 @@ proofs short; a binary trie would need more hashing for each write.
 Store keys, under a prefix: ``r`` the root; ``p`` + depth + path digits, a page; ``v`` + path, a key and its value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cache

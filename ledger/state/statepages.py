@@ -9,8 +9,6 @@ Guarantees: equal parts are never reported as different. Different parts are rep
 in 2^48, or by a dishonest sender; either way the resulting root differs from the signed one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 

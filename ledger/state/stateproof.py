@@ -14,8 +14,6 @@ are no trailing bytes.
 Whether the state root is signed is checked by `ledger.state.status_proof`, not here.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from hashlib import sha256
 

@@ -11,8 +11,6 @@ The records are not authenticated here: the caller must compare the root at the 
 This code runs once for each of millions of records, so its loops are inlined by hand.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator
 from hashlib import sha256

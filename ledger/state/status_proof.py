@@ -14,8 +14,6 @@ is as recent as the cosignatures.
 A proof does not show whether a newer checkpoint exists. The record's bytes are interpreted by `contracts`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._ledger import cbor

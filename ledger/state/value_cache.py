@@ -9,8 +9,6 @@ persisted. The cache is bounded, and keeps the values in use.
 It is not thread-safe: it belongs to the thread that executes blocks, in a validator or an audit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol
 

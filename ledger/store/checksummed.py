@@ -23,8 +23,6 @@ Keys below `01` are reserved for the store's format marker and the number of its
 earlier format, without checksums, is migrated in batches when it is opened; the migration resumes after a crash.
 """
 
-from __future__ import annotations
-
 import re
 import zlib
 from collections.abc import Callable, Iterable, Iterator

@@ -11,8 +11,6 @@ derived state. `Misuse`: the store is closed, or a key is too long.
 A batch may have any size, because a block must be written whole, however many deadlines fall due in it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping
 from threading import Lock

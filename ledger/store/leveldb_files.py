@@ -4,8 +4,6 @@ LevelDB maps its tables into memory. If the disk cannot deliver a mapped page, t
 and nothing names the file. An ordinary read of the same page returns an error instead.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import re

@@ -16,8 +16,6 @@ Format: blocks of 32 KiB; a record is masked CRC-32C (4 bytes), length (2), type
 a trailer of fewer than 7 bytes at the end of a block is padding (LevelDB `doc/log_format.md`).
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

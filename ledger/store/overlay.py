@@ -6,8 +6,6 @@ applies them, and is idempotent, so it can be repeated from the start after a cr
 Concurrent writes to the lower store are not detected. Pass a view of it, or make sure that nothing writes to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._ledger.errors import UnknownDurableState

@@ -7,8 +7,6 @@ overlaps a write is not cached, so no reader sees an old value after any reader 
 cache, must serialise writes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from threading import Lock

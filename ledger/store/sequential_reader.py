@@ -5,8 +5,6 @@ A cursor step stays within one block, whereas a new seek verifies a block of eve
 The reader does not see writes made after its cursor was opened, so look up only keys that have not been written since.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._ledger.store.interface import Store

@@ -8,8 +8,6 @@ Guarantees: an accepted text can be merged with the policy of any validators, wh
 counts once: a validator's own cosignature never counts as an extra one.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from comity._ledger.errors import Malformed

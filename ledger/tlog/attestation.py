@@ -11,8 +11,6 @@ others. Unknown keys are ignored. Even if a policy requires no witness, at least
 itself does not sign here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from functools import lru_cache
 

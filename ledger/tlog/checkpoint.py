@@ -5,8 +5,6 @@ Each checkpoint has one canonical form. The log's signature has note type 0x01, 
 Extension lines are refused, because cosigners would sign a line whose meaning nobody checks.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._ledger.errors import Malformed, Misuse

@@ -9,8 +9,6 @@ only that the tree is consistent with everything that its signer has seen.
 Subtrees that do not begin at the first leaf are not supported. The caller decides whether a timestamp is plausible.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar, Self
 
 from comity._ledger.algorithms import Signer, eddsa, gost3410, mldsa44, sm2

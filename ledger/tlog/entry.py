@@ -7,8 +7,6 @@ form a chain; it also contains the state root after its block.
 `ledger.audit.run` checks that the records match their log.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field

@@ -7,8 +7,6 @@ log can compute them.
 The contracts decide how a key comes into force; this module only compares heights and times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 

@@ -16,8 +16,6 @@ new ones, which vote at once. It can do nothing else.
 The Raft log decides when a change takes effect.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace

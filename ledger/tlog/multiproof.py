@@ -9,8 +9,6 @@ refused. A leaf at another index gives another root. The proof is built from sto
 function that reads them. It proves nothing about other leaves.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise

@@ -9,8 +9,6 @@ not trust the text until `ledger.tlog.policy` has verified the signature of a kn
 and ignored.
 """
 
-from __future__ import annotations
-
 import binascii
 import re
 from base64 import b64decode, b64encode

@@ -4,8 +4,6 @@ period.
 `parse_policy` reads either. Both give a `Policy`, so code that verifies a checkpoint need not know which it has.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._ledger.tlog.policy_rules import (

@@ -9,8 +9,6 @@ Logs may have key types 0x01 and 0x06, and witnesses 0x04, 0x06 and 0xff. The UR
 the times of cosignatures are not checked for plausibility.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field

@@ -13,8 +13,6 @@ membership is refused, because its author's requirements for new members are unk
 Replaced log keys are followed by `ledger.tlog.trust`, not here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ leaf to its root. It trusts nothing else in the proof, and does not parse the en
 no decision depends on it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._ledger.errors import Malformed, Misuse

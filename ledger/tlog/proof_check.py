@@ -14,8 +14,6 @@ The statement's own signature is not checked. It must be made with the key that 
 Both authorities checked that before they cosigned, and `ledger.audit.run` checks it from the archive.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from enum import Enum
 

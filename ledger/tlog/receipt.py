@@ -17,8 +17,6 @@ it by the same hashes. Receipts of other services are not supported. The stateme
 authorities checked it before they cosigned.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -6,8 +6,6 @@ invalid signature line invalidates the whole document.
 `ledger.tlog.membership` defines what a change does and whether it is allowed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Only the canonical form of a path is accepted. A bundle has exactly the number o
 module does no I/O and no hashing.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -6,8 +6,6 @@ size-limited, and one that the protocol does not allow raises `Malformed`.
 The caller does the HTTP exchange and verifies the cosignatures.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._ledger.errors import Malformed, Misuse

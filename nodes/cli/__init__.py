@@ -8,8 +8,6 @@ A command is imported only when it is called, so `verify` and `audit` work on th
 and LevelDB.
 """
 
-from __future__ import annotations
-
 import errno
 import importlib
 import importlib.util

@@ -1,7 +1,5 @@
 """Shared code of the online commands: connecting to a gateway, signing statements, and reporting the result."""
 
-from __future__ import annotations
-
 import difflib
 import json
 import os

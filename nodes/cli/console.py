@@ -1,7 +1,5 @@
 """The command `comity console`."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 import click

@@ -1,7 +1,5 @@
 """What the commands share about the corridor: its file, and how it is shown."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The option by which a user states the encoding of a CSV file."""
 
-from __future__ import annotations
-
 import click
 
 _OTHER_NAMES = {"gbk": "gb18030", "gb2312": "gb18030", "cp1251": "windows-1251", "kz-1048": "kz1048"}

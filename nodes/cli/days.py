@@ -1,7 +1,5 @@
 """The options `--from` and `--to` of the commands whose days can be those of any time zone."""
 
-from __future__ import annotations
-
 import datetime
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any

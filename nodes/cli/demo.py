@@ -1,7 +1,5 @@
 """The command `comity demo`: runs one scenario on a temporary local network."""
 
-from __future__ import annotations
-
 import importlib
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The option `--dry-run`. A command gets no argument for it, because the code that signs and sends obeys it."""
 
-from __future__ import annotations
-
 import click
 
 _META = "comity.dry_run"

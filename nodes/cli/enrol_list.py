@@ -1,7 +1,5 @@
 """`comity enrol --list`: enrols every participant of a spreadsheet."""
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`comity enrol --request`: enrols the key that a person has made in the console."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from contextlib import suppress

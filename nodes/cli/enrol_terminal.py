@@ -1,7 +1,5 @@
 """What `comity enrol` does before it enrols a terminal."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The command `comity examples`: copies the files that the manual refers to out of the installed package."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """Lets commands that talk to a gateway follow changes of validators and keys, by the gateway's trust file."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from typing import Any

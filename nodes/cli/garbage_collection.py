@@ -4,8 +4,6 @@ Nearly all objects of a new process are modules, classes and functions, which li
 them many times while it imports them, and again when it shuts down.
 """
 
-from __future__ import annotations
-
 import atexit
 import gc
 from typing import Final

@@ -1,7 +1,5 @@
 """Classifies client errors by who responded: the gateway, a proxy in front of it, or nobody."""
 
-from __future__ import annotations
-
 from typing import Any
 
 REQUEST_TOO_LARGE = 413

@@ -4,8 +4,6 @@ No file is overwritten, and only its owner can read a new private key file. A PI
 where every user of the machine could read it.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -4,8 +4,6 @@ What the user holds comes first: `--ledger`, then a trust file given as `--polic
 command's gateway names. A gateway that names another ledger than the user's gets nothing signed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Names the commands for the events that a record waits for or allows, as the help lists them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

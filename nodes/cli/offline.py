@@ -3,8 +3,6 @@
 Nothing here uses a network. The light install is enough.
 """
 
-from __future__ import annotations
-
 import datetime
 import stat
 import sys

@@ -1,7 +1,5 @@
 """The basic commands of a participant: `sign`, `enrol`, `submit`, `proof` and `status`."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

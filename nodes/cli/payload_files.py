@@ -1,7 +1,5 @@
 """Reads statement payloads from JSON or CBOR files. The format is detected from the content; errors name the line."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

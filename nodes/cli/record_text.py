@@ -1,7 +1,5 @@
 """Puts the gateway's description of a record into words. It judges nothing: the contract's summary does that."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from decimal import Decimal

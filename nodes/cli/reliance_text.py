@@ -1,7 +1,5 @@
 """Shows and exports the crossings that relied on a signer."""
 
-from __future__ import annotations
-
 import csv
 import io
 from collections.abc import Iterator, Mapping, Sequence

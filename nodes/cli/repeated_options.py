@@ -1,7 +1,5 @@
 """Refuses an option that takes one value and is given twice. Click would silently keep the last value."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """The sender of `api.client`, imported on first use so that commands start quickly."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """What the commands about records share: the caller's options, its connection, signing, and output."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

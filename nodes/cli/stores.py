@@ -1,7 +1,5 @@
 """Keeps a command from starting a gateway, a bridge or a connector without the store that it had."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

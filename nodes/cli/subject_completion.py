@@ -1,7 +1,5 @@
 """Completes plates, MRNs, UCRs and participant ids in the shell, from the latest records that the user may see."""
 
-from __future__ import annotations
-
 import re
 import threading
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Finds the record that a user means. A number plate may stand for a movement."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from itertools import islice

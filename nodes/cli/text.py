@@ -1,7 +1,5 @@
 """Formats masses, times and tables for people."""
 
-from __future__ import annotations
-
 import datetime
 import json
 import shutil

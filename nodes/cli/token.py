@@ -1,7 +1,5 @@
 """The command `comity token`: prints a read token, for curl and other programs that cannot sign."""
 
-from __future__ import annotations
-
 import json
 import time
 

@@ -1,7 +1,5 @@
 """Carries out `--dry-run`: the gateway executes the unsigned statement, and the command ends with its prediction."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import NoReturn

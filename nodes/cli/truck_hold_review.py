@@ -1,7 +1,5 @@
 """Words this side's holds, and lifts them after a review."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any

@@ -3,8 +3,6 @@
 A number without a unit is accepted only by options that have a default unit.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The command `comity up`: runs a local network with simulated traffic until it is stopped."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """Reads and writes the tables `[[baselines]]` of a gateway's configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from comity._nodes.config.table import ConfigTable

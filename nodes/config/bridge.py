@@ -42,8 +42,6 @@ Chinese trackers may send positions in GCJ-02, which is shifted against WGS 84, 
 `jt808.datum` is required. Ask the trackers' maker, or compare a parked truck's position with a phone's raw GPS.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Iterator
 from functools import partial

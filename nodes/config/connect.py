@@ -103,8 +103,6 @@ On an input that lodges declarations, `carrier` names their carrier, and `openin
 the declarant can later disclose a sealed field.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -1,7 +1,5 @@
 """Keeps each context in a file `NAME.toml`, and the name of the current one in the file `current` beside them."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

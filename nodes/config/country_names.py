@@ -1,7 +1,5 @@
 """Reads the table `[country_names]` of a gateway's configuration."""
 
-from __future__ import annotations
-
 import re
 
 from comity._api.messages import LANGUAGES

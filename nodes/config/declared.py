@@ -3,8 +3,6 @@
 Every field is a setting, unless the caller passes its value. Callers do that for values that depend on several keys.
 """
 
-from __future__ import annotations
-
 import functools
 import inspect
 import operator

@@ -1,7 +1,5 @@
 """Reads the credentials in a bridge's configuration. A wrong file is named with its key and line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The parameters that a new genesis record states. Their defaults cannot change, because old ledgers replay by them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from comity._contracts.kernel.parameters import ALL_ROLES, DAY_S, PARAMETERS

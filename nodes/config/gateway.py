@@ -1,7 +1,5 @@
 """Reads `gateway.toml`. The gateway is imported late, because a validator is installed without its libraries."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Callable

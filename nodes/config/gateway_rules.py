@@ -3,8 +3,6 @@
 A gateway does not apply these rules to its own file, so that one from an earlier release still starts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any

@@ -44,8 +44,6 @@ folder, such as `FOLDER/lanes/exit`, and name it without a path. If you set `key
 too, as `participant.key.pub`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

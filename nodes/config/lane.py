@@ -67,8 +67,6 @@ the terminal's private key.
   after the Unix time in its user property `expires_ms`.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import fields, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Reads the outputs and the weighbridge in a lane's file. Functions raise ConfigError."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import asdict, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Reads and writes the table `[map]` of a gateway's configuration."""
 
-from __future__ import annotations
-
 import re
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Reads the table `[tracing]`, which validators and gateways share."""
 
-from __future__ import annotations
-
 from comity._api.runtime.tracing import TracingTarget, tracing_is_installed
 from comity._ledger.installation import install_command
 from comity._nodes.config.declared import read_table

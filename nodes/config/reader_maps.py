@@ -1,7 +1,5 @@
 """Reads a reader's `preset` and `map`, as `api.bridge.lane.devices.mapping` describes them. Raises ConfigError."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Reads the section `[routine]` of a connector's file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

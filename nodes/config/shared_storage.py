@@ -1,7 +1,5 @@
 """Reads and writes `[attachments.database]` and `[attachments.bucket]` of `gateway.toml`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

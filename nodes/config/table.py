@@ -1,7 +1,5 @@
 """Reads the values of a configuration file. Paths are relative to the file, and the first mistake ends the reading."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

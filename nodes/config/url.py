@@ -1,7 +1,5 @@
 """Reads a URL from a configuration file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from urllib.parse import urlsplit
 

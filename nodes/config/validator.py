@@ -1,7 +1,5 @@
 """Reads `validator.toml`. It does not read the keys and certificates that the file names."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What `comity up` tells a programmer: where the interfaces and keys are, and which server has ended."""
 
-from __future__ import annotations
-
 import asyncio
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """Kills one authority's validators during a run, and checks the other side during the outage and after recovery."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The border lanes of `comity up`: the bridge's own controller, in this process, with simulated devices."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import time

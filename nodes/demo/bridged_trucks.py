@@ -4,8 +4,6 @@ The trucks sign nothing. A real `comity bridge fleet` process signs with their k
 every process.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping

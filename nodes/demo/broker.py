@@ -1,7 +1,5 @@
 """Finds the MQTT broker, if one is installed."""
 
-from __future__ import annotations
-
 import os
 import shutil
 

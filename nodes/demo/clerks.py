@@ -3,8 +3,6 @@
 Where a visiting officer has signed in, that officer has the first word.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

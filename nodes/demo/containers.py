@@ -1,7 +1,5 @@
 """The two services that make the network of `docker/compose.yaml` usable: its set-up, and its registrars."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import time

@@ -1,7 +1,5 @@
 """The state that the steps of a demo run share, and the locations of its files."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Gives each role of a practice network a context. They stay in its folder, apart from the user's real ones."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._nodes.config.contexts import Context, ContextFolder

@@ -3,8 +3,6 @@
 The run writes it, and the displays read it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 

@@ -1,7 +1,5 @@
 """Follows each statement from the device that signed it to its result, and computes the figures of the run."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field

@@ -7,8 +7,6 @@ order, keeps each until it is final, and never signs the same fact twice.
 reporting.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -1,7 +1,5 @@
 """Shows a run in one of three ways: a live table on a terminal, plain lines elsewhere, and nothing for programs."""
 
-from __future__ import annotations
-
 import time
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """The ways in which a user ends `comity up` or the demo, after which both stop their servers and clean up."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import select

@@ -1,7 +1,5 @@
 """Implements `--bridge`: driverless trucks report over VDA 5050, and `comity bridge fleet` signs for them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import AsyncIterator, Mapping
 from contextlib import ExitStack, asynccontextmanager

@@ -4,8 +4,6 @@ The HTTP link does not retry: the device does, from its outbox, so that every fa
 retries by itself; there the outbox only covers a power cut.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Final

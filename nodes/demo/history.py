@@ -5,8 +5,6 @@ the first blocks of every validator's Raft log, and the genesis record is dated 
 and executes the history like any other block, and an audit of the archive passes. Only the times are made up.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Mapping

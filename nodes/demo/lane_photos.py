@@ -1,7 +1,5 @@
 """Draws what a simulated lane's cameras see. Each picture says that it is simulated."""
 
-from __future__ import annotations
-
 import io
 import time
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """The trucks and goods of `comity up`: several countries' tractors with trailers, some drivers, and fresh produce."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from dataclasses import replace

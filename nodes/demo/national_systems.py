@@ -4,8 +4,6 @@ China's speaks `DecMessage` and the single window's receipts. No sample of a Kaz
 is model-written.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 import random

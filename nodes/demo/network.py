@@ -1,7 +1,5 @@
 """The running network of a demo: its processes, the clients of its gateways, and their health."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -1,7 +1,5 @@
 """Signs, reads and runs commands as the participants of a scenario that is a program."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping

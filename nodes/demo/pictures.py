@@ -1,7 +1,5 @@
 """Draws the demo's photos, uploads them to the gateway of the side that took them, and copies them to the other."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from hashlib import sha256

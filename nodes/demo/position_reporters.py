@@ -4,8 +4,6 @@ The script player treats such a truck like any other device. Its statements are 
 gateway reports whether they are final. `nodes.demo.bridged_trucks` handles MQTT.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterable

@@ -1,7 +1,5 @@
 """Puts the demo's lot of wheat, sealed and with its documents, into the history of a practice network."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

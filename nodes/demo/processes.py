@@ -4,8 +4,6 @@ Each node has its own process group and log file. Ctrl-C therefore reaches only 
 cleanly, together with their workers. If the demo dies without doing so, a guard in each group kills that group.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

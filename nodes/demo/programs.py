@@ -1,7 +1,5 @@
 """What the scenarios that are programs, and not files, have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 

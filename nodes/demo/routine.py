@@ -1,7 +1,5 @@
 """Runs the connector's routine steps for both authorities of a demo, in threads of this process."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager

@@ -3,8 +3,6 @@
 The exit status is 0 only if every step passes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -3,8 +3,6 @@
 It drives the devices; delivery to the ledger and process management are handled elsewhere.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Reports a run as the log of a shift: what happened, who decided, how it ended. For scenarios with titled stories."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, cast

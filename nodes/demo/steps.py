@@ -1,7 +1,5 @@
 """Records each step of a run with its result and duration. These results alone decide the exit status."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The demo's default output, which fits one screen: a line for each stage, the result, and what to open next."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Mapping
 from pathlib import Path

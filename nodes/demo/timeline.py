@@ -1,7 +1,5 @@
 """Shows the timeline of a truck: every statement of its crossing, with the times of device, ledger and authorities."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Sequence
 from dataclasses import dataclass

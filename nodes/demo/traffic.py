@@ -6,8 +6,6 @@ does, simulated officers decide, so that the road stays clear. Disputes wait for
 belong to the latest visiting carrier.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

@@ -4,8 +4,6 @@ A row is counted separately for each target state: an incident that holds a move
 Deadlines are rows whose event nobody sends. Rejected statements cover no row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final

@@ -4,8 +4,6 @@ A visitor joins with one click: the page generates a key and requests enrolment,
 request. In a real network, a registrar reviews each one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import shutil

@@ -1,7 +1,5 @@
 """Generates `docs/reference/commands.md` from the help texts of the commands."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Iterable, Iterator

@@ -9,8 +9,6 @@ The same table always gives the same bytes. The diagram has no script, link or e
 it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from html import escape

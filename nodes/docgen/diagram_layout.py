@@ -8,8 +8,6 @@ is placed as near to its neighbours as the boxes beside it allow.
 The same graph always gives the same layout. The code is meant for a few hundred nodes, and is not optimised.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence

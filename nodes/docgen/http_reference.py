@@ -5,8 +5,6 @@ from the gateway's OpenAPI description: access, parameters, bodies, responses wi
 `tests/nodes/docgen/test_http_reference.py` compares the page with the routes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterable, Iterator, Mapping

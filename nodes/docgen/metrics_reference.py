@@ -3,8 +3,6 @@
 `make generate` writes the page, and `python -m tests.tools.generated` checks it, so it lists every metric.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator
 from typing import cast
 

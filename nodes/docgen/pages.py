@@ -6,8 +6,6 @@ Everything on these pages is read from the contract definitions, so a new contra
 generate` writes both. `make docs` builds the second with the site.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable, Iterator
 

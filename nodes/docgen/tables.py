@@ -1,7 +1,5 @@
 """Generates the tables of the reference from the tables that the code uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._api.documents.formats.epcis import mapping as epcis

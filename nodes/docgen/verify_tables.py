@@ -1,7 +1,5 @@
 """Generates the contracts' tables for both verifiers: a JavaScript module for the browser's, and JSON for Python's."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import fields
 from typing import Any, cast

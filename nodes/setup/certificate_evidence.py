@@ -1,7 +1,5 @@
 """What operators are told about the gateway's setting `certificate_evidence`, which real authorities must choose."""
 
-from __future__ import annotations
-
 SETTING = "certificate_evidence"
 _DISCLOSURE = (
     "the certificate of a truck that has crossed shows its carrier, receiver and declarant the records of its sealed "

@@ -1,7 +1,5 @@
 """Names the settings of gateways that an earlier release accepted, and that must change with an upgrade."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

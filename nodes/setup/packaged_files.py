@@ -1,7 +1,5 @@
 """Finds the examples, systemd units, alert rules and pinned dependencies, in a wheel or in a checkout."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 # By folder in the wheel: its place in a checkout, and which of its files are packaged. pyproject.toml has the same.

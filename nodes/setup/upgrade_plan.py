@@ -4,8 +4,6 @@ It reads only public documents that the previous release's gateway serves too,
 because the first steps are taken before the gateway's.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Each program's own reader loads its file, so no rule is repeated here. A functio
 what the reader has made of it with what the file states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain

@@ -4,8 +4,6 @@ Each component receives what it needs in its constructor. A component that is bu
 `nodes.validator.lifecycle` adds the life cycle: starting, halting and stopping.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from functools import partial

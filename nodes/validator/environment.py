@@ -5,8 +5,6 @@ real machine, and each method is a plain call with no logic of its own. The simu
 machine driven by a seed, as FoundationDB's tests do.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from concurrent.futures import Executor, ThreadPoolExecutor

@@ -41,8 +41,6 @@ and reports its status.
   A leader whose own clock is that far ahead stops leading.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Coroutine

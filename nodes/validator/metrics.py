@@ -3,8 +3,6 @@
 Counters and histograms are updated when something happens; gauges are read when Prometheus asks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Protocol
 

@@ -8,8 +8,6 @@ Guarantees:
 `nodes.validator.transport` manages the connections.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ After catching up from a snapshot, the validator restarts on the new ledger, wit
 a hardware token that is unavailable, it waits for the token.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

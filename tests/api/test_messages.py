@@ -1,7 +1,5 @@
 """The message catalogue is complete, and agrees with the source."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import json

@@ -1,7 +1,5 @@
 """`python -m tests.benchmarks`: measure, write `build/bench.json`, print the table. Progress goes to stderr."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -10,8 +10,6 @@ an incremental snapshot and once by a full one, in the same run:
 The programs are real. The ledgers are synthetic (`long_ledger`), or executed with `--crossings`.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -1,7 +1,5 @@
 """Exports a validator's ledger and times `comity audit` on it, with two jobs and including interpreter startup."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -9,8 +9,6 @@ daily comparison of index and files nor the one at the first start after an upgr
 The exit status is 1 if a ratio exceeds the target.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import json

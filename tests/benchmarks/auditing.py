@@ -5,8 +5,6 @@ CPU microseconds per entry over all processes, also as a ratio to a bare signatu
 largest process and in total. With two sizes it also reports the memory growth per million entries.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import subprocess

@@ -3,8 +3,6 @@
 A shared machine's speed varies from hour to hour, so figures from another day are not comparable.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import os

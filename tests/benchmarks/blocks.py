@@ -9,8 +9,6 @@ It reports statements per second, and CPU microseconds per statement for the exe
 checking processes. The bare cost of a signature check is included, because a busy machine slows all of them.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

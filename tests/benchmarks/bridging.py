@@ -5,8 +5,6 @@ gateway reports everything as final at once, so only the bridge is measured: its
 second. With `--against COMMIT`, that commit's bridge runs beside it on the same messages.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

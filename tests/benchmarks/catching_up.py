@@ -8,8 +8,6 @@
 The ledgers are synthetic (`long_ledger`); the programs are real.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -5,8 +5,6 @@ the archive and audits it with one and two jobs. Reports thread CPU time and wal
 signature check for reference.
 """
 
-from __future__ import annotations
-
 import argparse
 import resource
 import sys

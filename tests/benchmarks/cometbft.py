@@ -7,8 +7,6 @@ The two systems do very different work per transaction. For the same work, `Peer
 application (`cometbft_application`).
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

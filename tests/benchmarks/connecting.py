@@ -4,8 +4,6 @@ A real network first takes the statements of whole crossings. A new connector th
 and delivers each event, once for each transport. The time includes its start. The declarations have no sealed fields.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import signal

@@ -13,8 +13,6 @@ It also measures the time from a truck signing a broken seal until the officer's
 is 1 if the median of any click, first or repeated, is longer than 100 ms.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import statistics

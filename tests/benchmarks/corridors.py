@@ -6,8 +6,6 @@ of a core, private memory, and memory including its share of shared pages. (Shar
 count towards every process's resident size.)
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -3,8 +3,6 @@
 It is slower to build than `long_ledger`, whose statements and records are synthetic.
 """
 
-from __future__ import annotations
-
 import shutil
 import time
 from collections.abc import Callable

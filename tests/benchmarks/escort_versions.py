@@ -8,8 +8,6 @@ encoding of its writes. `validator` adds what a validator also does for it: pars
 and the log, in memory. The network and the disk are left out.
 """
 
-from __future__ import annotations
-
 import ast
 import sys
 import time

@@ -6,8 +6,6 @@ records, hashing state map pages, and writing both. Parsing, signature checks an
 of one signature check is reported for reference.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

@@ -7,8 +7,6 @@ the clock only on a quiet machine; processor time suffers less from other load.
 Exit status 1 if a target is missed.
 """
 
-from __future__ import annotations
-
 import argparse
 import copy
 import csv

@@ -4,8 +4,6 @@ Each leg is on a ledger of its own, with its own policy file. Both journeys are 
 the least processor time of each counts. It exits with 1 if the ratio is above twelve.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -9,8 +9,6 @@ each side. The earlier release gets the same policy, but no other production set
   direction of the line can carry. Their text is random, so compression saves only about a quarter.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

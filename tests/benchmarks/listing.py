@@ -7,8 +7,6 @@ With `--beside 100`, it also measures wall time while the process executes a hun
 of the other authority then executes the same blocks, and both must give the same trade figures.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -15,8 +15,6 @@ the recovering validator, which is more reliable on a busy machine.
 Each time includes process startup, which dominates at a few thousand entries: do not extrapolate from such runs.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

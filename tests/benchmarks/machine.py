@@ -1,7 +1,5 @@
 """Describes the measured program and the machine, for the benchmark report."""
 
-from __future__ import annotations
-
 import os
 import platform
 import subprocess

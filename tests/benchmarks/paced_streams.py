@@ -3,8 +3,6 @@
 Each message carries all statements that are due, as a device sends everything signed since its last message.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import deque

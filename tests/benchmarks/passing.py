@@ -7,8 +7,6 @@ the offline path with a crossing pass: once with a gateway that refuses connecti
 responds.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

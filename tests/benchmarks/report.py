@@ -13,8 +13,6 @@ The ratios (`bare` is PyNaCl alone, measured in the same run, on all cores unles
 - `signature_checks_per_s`: including our parsing and key handling, divided by the bare rate.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any

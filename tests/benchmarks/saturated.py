@@ -5,8 +5,6 @@ when the response asks for it. Other results are counted by type. The generator 
 it spends only one hash and one dictionary entry per statement.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter, deque

@@ -12,8 +12,6 @@ for the gateway, the validators and the load generator, with the bare cost of a 
 is the gateway's rate on a dedicated core, which is more reliable on a busy machine.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

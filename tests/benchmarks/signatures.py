@@ -4,8 +4,6 @@ It calls libsodium's `crypto_sign_open` directly on a real statement's message a
 reported as ratios to this one, measured in the same run on the same machine.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

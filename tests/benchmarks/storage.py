@@ -4,8 +4,6 @@
 that machine load affects both. It then measures `comity storage check` and the migration of an older store.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

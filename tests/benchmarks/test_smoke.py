@@ -1,7 +1,5 @@
 """The benchmarks run and report every figure. The values are not asserted."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -5,8 +5,6 @@ to those of an empty interpreter. It then times the same check in this process. 
 included: a proof needs three, one for the log's key and one for each authority.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import resource

@@ -11,8 +11,6 @@ All stages share one network, so that latency, proofs and memory are measured on
 7. `audit`: the network is stopped, a validator's store exported as an archive, the archive audited with re-execution.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """Shared browser fixtures: two running authorities, a browser, and computers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Drives Firefox through Marionette, its own WebDriver protocol. Playwright needs a patched Firefox."""
 
-from __future__ import annotations
-
 import base64
 import json
 import shutil

@@ -1,7 +1,5 @@
 """`python -m tests.browser.picture`: retakes the manual's pictures from running networks."""
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from collections.abc import Iterator

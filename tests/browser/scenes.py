@@ -1,7 +1,5 @@
 """Puts a running corridor into the situations that officers meet."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager

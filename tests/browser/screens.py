@@ -4,8 +4,6 @@
 are taken from the console's own table. A test fails if one of its routes has no address here.
 """
 
-from __future__ import annotations
-
 import datetime
 import hashlib
 import re

@@ -1,7 +1,5 @@
 """An auditor: the log by entry, signer and period, verification in the page, and the archive."""
 
-from __future__ import annotations
-
 import io
 import subprocess
 import zipfile

@@ -1,7 +1,5 @@
 """A carrier: the fleet board, a request for a trip, a pass on paper, and the certificates of a period."""
 
-from __future__ import annotations
-
 import io
 import re
 import zipfile

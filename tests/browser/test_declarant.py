@@ -1,7 +1,5 @@
 """A declarant: from a file to a lodged declaration with its documents, then an amendment, a copy and a draft."""
 
-from __future__ import annotations
-
 import io
 import re
 from pathlib import Path

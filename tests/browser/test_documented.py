@@ -1,7 +1,5 @@
 """The command in docs/reference/proofs.md serves the page as a browser needs it."""
 
-from __future__ import annotations
-
 import http.client
 import subprocess
 import sys

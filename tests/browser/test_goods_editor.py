@@ -1,7 +1,5 @@
 """The goods editor: pasting, filling down, remembered codes, what a change clears, and an officer's correction."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import expect

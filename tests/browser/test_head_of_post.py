@@ -1,7 +1,5 @@
 """The head of a post: the live overview, statistics for a period, and the records behind each figure."""
 
-from __future__ import annotations
-
 import csv
 import io
 

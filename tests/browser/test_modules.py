@@ -1,7 +1,5 @@
 """The verification page's modules, run under Node, agree with `comity verify` on valid and tampered files."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """The whole page in headless Chromium: files dropped on it, good and tampered, and what it then shows."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

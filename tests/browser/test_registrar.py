@@ -1,7 +1,5 @@
 """A registrar: proposals with old and new values, a spreadsheet of trucks, and the history of keys."""
 
-from __future__ import annotations
-
 import re
 import time
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The review hides no field of any statement, and a comparison of two contents misses no change."""
 
-from __future__ import annotations
-
 import copy
 import json
 import random

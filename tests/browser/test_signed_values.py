@@ -1,7 +1,5 @@
 """One consignment goes through everybody's hands, and each of them sees every value that they sign."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from decimal import Decimal

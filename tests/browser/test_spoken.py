@@ -1,7 +1,5 @@
 """Texts from the ledger, the gateway and the gates are translated into the user's language."""
 
-from __future__ import annotations
-
 import re
 from types import SimpleNamespace
 from typing import Any

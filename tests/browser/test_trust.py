@@ -1,7 +1,5 @@
 """The verify page's modules and `comity verify` agree on trust files. `test_page` opens some of these in a browser."""
 
-from __future__ import annotations
-
 import json
 import random
 import subprocess

@@ -1,7 +1,5 @@
 """The console's translations are complete in every language. No browser is needed."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

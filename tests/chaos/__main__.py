@@ -3,8 +3,6 @@
 Exit status: 0 if every property is satisfied, 1 for a violation, 2 for a usage error, 3 if setup failed.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import shutil

@@ -3,8 +3,6 @@
 Each validator is exported through a dedicated gateway, because a shared one could use any validator.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

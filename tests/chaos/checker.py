@@ -11,8 +11,6 @@ statements stand where they were said to stand`: the log is the witness of a leg
 say that the order respects the times at which operations were invoked and returned.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

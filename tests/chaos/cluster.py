@@ -6,8 +6,6 @@ validator has its own disk. Otherwise everything runs on loopback and in one fil
 All calls block. This module does not choose faults.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

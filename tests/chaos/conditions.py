@@ -1,7 +1,5 @@
 """Checks that a lasting fault shows its condition in all five places, and that none remains after healing."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

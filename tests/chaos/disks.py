@@ -12,8 +12,6 @@ The kernel produces each failure; none is mocked:
 Blocking calls: run them in a thread.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """A stateful firewall: it passes a TCP packet only if it remembers how the connection began."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterable
 from typing import Final

@@ -7,8 +7,6 @@ An operation with no response, or a "retry later" response, is `unknown`: it may
 its invocation, or never. Only a definitive response gives another status.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict, dataclass, field, fields

@@ -5,8 +5,6 @@ later ones can overtake it. A reordered packet is sent at once, and a duplicated
 drops everything.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass
 

@@ -11,8 +11,6 @@
 Everything runs in one event loop and reads one monotonic clock.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

@@ -7,8 +7,6 @@ ends, the kernel removes all of its processes, devices and mounts.
 need a missing capability are skipped with that reason, never faked.
 """
 
-from __future__ import annotations
-
 import os
 import platform
 import shutil

@@ -4,8 +4,6 @@ They derive each register from the changes that they signed. If the network appl
 next one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterable

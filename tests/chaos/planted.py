@@ -4,8 +4,6 @@
 `--plant` must end with violations; otherwise the faults or the checker are too weak.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Mapping
 from typing import Final

@@ -3,8 +3,6 @@
 Signatures are not checked here, because the audit of the same archive has done that.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Writes a run's report as Markdown and JSON. Every figure in it was measured in that run."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

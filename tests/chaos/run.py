@@ -1,7 +1,5 @@
 """One chaos run: start the network and load, inject rounds of faults, heal, export archives and check the history."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

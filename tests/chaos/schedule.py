@@ -7,8 +7,6 @@ resolved when the round begins, because the seed does not determine the leader. 
 Kinds are drawn without replacement: each occurs once before any repeats, so a short run covers them all.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

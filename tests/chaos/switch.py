@@ -12,8 +12,6 @@ After each line, the counters are written to standard output. The switch exits a
 Packets in one direction stay in order unless they are delayed.
 """
 
-from __future__ import annotations
-
 import fcntl
 import heapq
 import json

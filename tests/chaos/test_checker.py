@@ -1,7 +1,5 @@
 """The checker detects a planted violation of each property in an otherwise valid history."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """File faults really corrupt files and follow the seed; victims are chosen by role."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 from typing import cast

@@ -1,7 +1,5 @@
 """A history round-trips through its file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

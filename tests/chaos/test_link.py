@@ -1,7 +1,5 @@
 """A link drops, delays, reorders and duplicates packets at the configured rates."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

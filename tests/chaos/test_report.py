@@ -1,7 +1,5 @@
 """The chaos report describes the run, including any violations."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The schedule is determined by the seed, covers every kind of fault, and always allows recovery."""
 
-from __future__ import annotations
-
 from itertools import islice
 
 import pytest

@@ -3,8 +3,6 @@
 `make release` runs this file with the release's code, to record them.
 """
 
-from __future__ import annotations
-
 import enum
 import inspect
 import sys

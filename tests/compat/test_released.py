@@ -4,8 +4,6 @@
 Anything else is a break, which must stand in `breaks.toml` and in the changelog.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 import tomllib

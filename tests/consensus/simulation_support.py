@@ -1,7 +1,5 @@
 """Plants a bug in the Raft core, to check that the simulation finds it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 

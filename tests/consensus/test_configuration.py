@@ -1,7 +1,5 @@
 """Membership changes compared with a reference implementation, and their canonical encoding."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The Raft core on a disk that is temporarily unreadable or hangs, which the thesis does not cover."""
 
-from __future__ import annotations
-
 from comity._consensus import Entry, Message, MessageType, NotReadable, Role
 from tests.consensus.thesis_support import TRIO, lead, node_of
 from tests.support.harnesses.raft_group import work

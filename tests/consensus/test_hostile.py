@@ -1,7 +1,5 @@
 """Arbitrary peer messages raise nothing but MessageRefused, and never put invalid data on disk."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """The log with its in-memory tail, compared with a plain list under all follower and disk operations."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

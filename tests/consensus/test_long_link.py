@@ -1,7 +1,5 @@
 """What the core does for a long, slow link: elections, commits that followers find, probes, and windows."""
 
-from __future__ import annotations
-
 import random
 from collections import deque
 from dataclasses import replace

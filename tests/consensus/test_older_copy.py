@@ -1,7 +1,5 @@
 """What follows if a validator votes again from an older copy of its disk (docs/explanations/threat-model.md)."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

@@ -1,7 +1,5 @@
 """How each response changes the leader's replication progress for a follower."""
 
-from __future__ import annotations
-
 from comity._consensus.progress import Inflights, Progress, ProgressState
 
 

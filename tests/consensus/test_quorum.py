@@ -1,7 +1,5 @@
 """The quorum maths against an oracle that only enumerates subsets."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

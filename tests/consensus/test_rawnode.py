@@ -1,7 +1,5 @@
 """The `RawNode` API: which calls are refused, what waits for the disk, and what survives a restart."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

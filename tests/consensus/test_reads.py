@@ -1,7 +1,5 @@
 """Reads through `RawNode`: each is answered or dropped exactly once, even if messages are lost or duplicated."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._consensus import (

@@ -2,8 +2,6 @@
 replacements.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from comity._consensus import (

@@ -1,7 +1,5 @@
 """Simulated recoveries under faults: the real code passes, and every planted bug is found."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The simulation finds nothing in the code as it is, and finds every bug that is planted in it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from unittest.mock import patch

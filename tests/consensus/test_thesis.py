@@ -4,8 +4,6 @@ Section numbers refer to Ongaro, *Consensus: Bridging Theory and Practice* (2014
 messages; `test_simulation.py` checks the rules under faults, and that breaking one is detected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Every golden transcript still produces its reviewed output."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.consensus.transcript import TRANSCRIPTS, run

@@ -1,7 +1,5 @@
 """Builds Raft nodes with given logs and elects them, for the scenarios of the Raft thesis."""
 
-from __future__ import annotations
-
 from comity._consensus import (
     Config,
     Configuration,

@@ -26,8 +26,6 @@ Commands:
     forge TYPE SENDER TO [field=value ...]     a message that nobody sent arrives
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -5,8 +5,6 @@ bytes and encoded at the end of a block. Prints the median CPU time per statemen
 `tests.benchmarks.executing` measures complete crossings, including state map writes.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from statistics import median

@@ -7,8 +7,6 @@ encoding of its writes. Signature checks cost the same in all and are omitted. R
 The release is extracted from the repository's history into a temporary folder.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -5,8 +5,6 @@ all alike, and prints microseconds a statement and ratios to the versions of rel
 of every truck. The time includes encoding and hashing what a block writes, and leaves out signatures.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections import Counter

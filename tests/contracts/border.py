@@ -4,8 +4,6 @@ A line has the event, the sender, the payload and the expected result: a state, 
 Names come from the contract tests' corridor, and the movement departs from Kazakhstan.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Builds a groupage movement: three declarations on one truck."""
 
-from __future__ import annotations
-
 from tests.contracts import border as b
 from tests.contracts.border import FAR_GATE, GATE, KZ, PHOTO, PLAIN, TRUCK
 from tests.support.contracts import corridor as c

@@ -4,8 +4,6 @@
 by either release's names.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import time

@@ -4,8 +4,6 @@
 records are never rewritten, because old statements must always execute under the same rules.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import sys

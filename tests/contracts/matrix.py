@@ -6,8 +6,6 @@ send it, the states that accept it, and the states in which a fact blocks an exi
 record, transition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 

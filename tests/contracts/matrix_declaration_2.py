@@ -3,8 +3,6 @@
 In `exited`, a movement has carried uncounted goods across the border, and the rule of version 1 applies to them.
 """
 
-from __future__ import annotations
-
 TAKEN = """
 lodge                 declarant@home    -
 register              customs@home      lodged lodged+invalidation

@@ -3,8 +3,6 @@
 It runs in a process of its own, because other modules read the catalogue when they are imported.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

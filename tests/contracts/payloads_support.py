@@ -1,7 +1,5 @@
 """Valid sample payloads, by statement kind."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.contracts import corridor as c

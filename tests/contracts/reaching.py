@@ -5,8 +5,6 @@ ledgers with the same abstraction are one state. A dead end is a state from whic
 is reported with the moves that lead to it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Undoing mistakes, several declarations on a truck, several trucks on a declaration, and forgotten containers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Everyday border scenarios under version 3 of `escort`, statement by statement."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

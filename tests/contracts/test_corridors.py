@@ -1,7 +1,5 @@
 """The corridor file, ledgers without one, and what the contracts make of it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

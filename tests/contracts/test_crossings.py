@@ -3,8 +3,6 @@
 The invariants are checked at every step, and replaying the log gives the same state.
 """
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The contract kernel: order of rejections, no writes on rejection, clocks, signatures and determinism."""
 
-from __future__ import annotations
-
 import gc
 import random
 from typing import Any

@@ -1,7 +1,5 @@
 """What was released stays as it is: payloads, codes, roles, rows, the order of guards, limits, parameters."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from difflib import unified_diff
 

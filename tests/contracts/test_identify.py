@@ -1,7 +1,5 @@
 """Identifying the kind of an identifier: matches, near misses and suggested spellings."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The audit derives from the log which log keys were valid at its checkpoint, and reports them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

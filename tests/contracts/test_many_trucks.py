@@ -1,7 +1,5 @@
 """One declaration of 300 t, ten trucks on three days: both contracts together, statement by statement."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration import record as d
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome

@@ -4,8 +4,6 @@ The tables are those of `matrix`, written by hand. Payloads fit, so that nothing
 checked by the stand-in of the corridor. Every contract is walked, in every version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import cache, partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Every reachable state of a declaration has a path to a successful end, and nothing is blocked permanently."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Payloads: what a schema refuses, with which outcome, before any record is looked at."""
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import Mock
 

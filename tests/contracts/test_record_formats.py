@@ -5,8 +5,6 @@ anew when they change; what was executed under the first version comes out the s
 since: records are remembered by their bytes, and two versions make two things of the same bytes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, fields, replace

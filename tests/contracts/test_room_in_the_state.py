@@ -1,7 +1,5 @@
 """State values have a size limit, and no statement can make a block exceed it."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.execute import BlockExecution, execute_block

@@ -1,7 +1,5 @@
 """The tables against the specification, written down here a second time, row by row; and every row of them executed."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

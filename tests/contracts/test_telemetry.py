@@ -1,7 +1,5 @@
 """Telemetry batches: canonical encoding, field limits, and verification against the signed hash."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Record views are plain JSON data in every state."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

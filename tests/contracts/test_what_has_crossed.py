@@ -1,7 +1,5 @@
 """Mass accounting: no more exits than was declared, despite late weighings, undos and missing goods."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

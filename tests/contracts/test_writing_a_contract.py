@@ -1,7 +1,5 @@
 """The contract tutorial: its code is the shipped file, and its quotations match their sources."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 `read` parses and verifies a file and returns its content. It may raise only `Malformed` and `Untrue`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path

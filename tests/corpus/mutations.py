@@ -7,8 +7,6 @@ evenly.
 It knows no format and does not re-sign. Each format's own tests cover mistakes by a *signer*.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 `python -m tests.corpus.test_corpus` writes the lists again; what changes in them is what a reviewer looks at.
 """
 
-from __future__ import annotations
-
 import sys
 import tracemalloc
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Somebody who has only `comity up` and its output appends a truck's event, and fetches its proof as the carrier."""
 
-from __future__ import annotations
-
 import html
 import re
 

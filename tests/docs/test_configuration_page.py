@@ -1,7 +1,5 @@
 """docs/reference/configuration.md lists every key that the loaders accept, also those that no field declares."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """docs/reference/corridors.md shows the example file, and its second corridor shares nothing with the first."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

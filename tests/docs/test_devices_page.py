@@ -1,7 +1,5 @@
 """docs/guides/devices.md, followed on the practice network with a real broker."""
 
-from __future__ import annotations
-
 import contextlib
 import socketserver
 import subprocess

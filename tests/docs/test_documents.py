@@ -1,7 +1,5 @@
 """Links in the documentation point to existing files, folders and headings."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

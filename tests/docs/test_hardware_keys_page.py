@@ -1,7 +1,5 @@
 """A shell follows what the manual says about keys in hardware, in its guide and then in its reference."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -10,8 +10,6 @@ On a finding, the reproducing file is named and the exit status is 1. If atheris
 for Linux), that is reported and the exit status is 0.
 """
 
-from __future__ import annotations
-
 import hashlib
 import importlib.util
 import json

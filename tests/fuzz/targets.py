@@ -4,8 +4,6 @@ A parser may return or raise one of its `refusals`; anything else is a finding. 
 input must re-encode to the same bytes. libFuzzer enforces the time and memory limits.
 """
 
-from __future__ import annotations
-
 import base64
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Writes log entries in the C2SP tlog-tiles layout."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._ledger import merkle

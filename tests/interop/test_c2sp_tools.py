@@ -5,8 +5,6 @@ github.com/transparency-dev/formats, and shares no code with Comity. It needs `g
 go.sum pins.
 """
 
-from __future__ import annotations
-
 import subprocess
 from dataclasses import replace
 from pathlib import Path

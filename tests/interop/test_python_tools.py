@@ -4,8 +4,6 @@ tlog-scales knows checkpoints, cosignatures of both kinds, tiles and proofs (C2S
 9942). Neither shares code with Comity. They are in the lock of the developer's installation.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

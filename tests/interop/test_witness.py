@@ -4,8 +4,6 @@
 and, the first time, the modules that go.sum pins.
 """
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Cached signature checks, for tests that audit the same few hundred statements many times."""
 
-from __future__ import annotations
-
 from functools import cache
 
 from comity._ledger.algorithms import PublicKey

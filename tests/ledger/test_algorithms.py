@@ -1,7 +1,5 @@
 """Keys and signatures: published test vectors, canonical encodings, and attacks on both algorithms."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Any
 

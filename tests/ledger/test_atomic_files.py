@@ -1,7 +1,5 @@
 """Files are written atomically: complete under their name, or absent."""
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """Deterministic CBOR (RFC 8949 section 4.2.1), checked against the RFC's examples, cbor2 and the strict decoder."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any
 

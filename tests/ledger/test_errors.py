@@ -1,7 +1,5 @@
 """The four classes stay apart, and survive the trip between processes."""
 
-from __future__ import annotations
-
 import pickle
 from itertools import islice
 

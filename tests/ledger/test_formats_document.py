@@ -3,8 +3,6 @@
 `python -m tests.ledger.test_formats_document` writes the examples into the document again.
 """
 
-from __future__ import annotations
-
 import re
 import textwrap
 from hashlib import sha256

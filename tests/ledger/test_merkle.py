@@ -1,7 +1,5 @@
 """The tree against the plain recursion of RFC 6962 section 2.1, against published roots, and under attack."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """SM2 and GOST R 34.10-2012: the examples of the standards, OpenSSL and its GOST engine, attacks."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes.util
 import random

@@ -1,7 +1,5 @@
 """However people save, paste and type: the same result, or a message that says what is wrong, where, and what to do."""
 
-from __future__ import annotations
-
 import json
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """Untrusted text is displayed without any character that a terminal or a browser obeys."""
 
-from __future__ import annotations
-
 import json
 import sys
 import unicodedata

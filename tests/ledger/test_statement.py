@@ -1,7 +1,5 @@
 """A statement has one canonical encoding and names its key, and every refusal gives a reason."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import cbor2

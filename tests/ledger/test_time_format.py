@@ -1,7 +1,5 @@
 """Time formatting: ISO 8601 within the calendar's range, and no exception beyond it."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

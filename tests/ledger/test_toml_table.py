@@ -1,7 +1,5 @@
 """The shared TOML reader gives the same values to each of its users, however the file was saved."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._api.documents.formats.errors import FormatError

@@ -14,8 +14,6 @@ The exit status is 1 if any result is unexpected. If Java or the checker is miss
 status is 0.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import time

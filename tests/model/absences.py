@@ -3,8 +3,6 @@
 As in `instances`, the invariants must be true in every state, and TLC must find a violation when a rule is removed.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 INVARIANTS = ("OnlyWhatWasFinal", "NobodyStaysAway")

@@ -7,8 +7,6 @@ checked, and this is reported.
 Counterexamples are not interpreted; TLC's text is kept in full.
 """
 
-from __future__ import annotations
-
 import hashlib
 import math
 import re

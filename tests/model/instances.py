@@ -5,8 +5,6 @@ must fail: one rule is removed from the specification (`Broken`) or an impossibl
 find the violated invariant. An invariant that nothing can break would prove nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 

@@ -7,8 +7,6 @@ are derived from the core's observable state before and after the step. A change
 The model has no snapshots or compaction, so a recorded run does not compact.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from dataclasses import dataclass, replace

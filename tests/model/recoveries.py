@@ -4,8 +4,6 @@ As in `instances`, the invariants must be true in every state, and TLC must find
 Those searches are narrowed by fixing who campaigns in which term; a violation found that way is still real.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 INVARIANTS = (

@@ -1,7 +1,5 @@
 """The tables of model instances stay in step with the specification."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

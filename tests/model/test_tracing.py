@@ -1,7 +1,5 @@
 """Traces of the Raft core conform to the model, and a non-conforming trace is refused at the right line."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Traces of complete validators conform to the model, and a non-conforming trace is refused."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 from functools import cache

@@ -5,8 +5,6 @@ throughout. TLC signals this by finding `Unfinished` violated; that is the last 
 same state is reported first. For a refused trace, the search depth is the line that no step explains.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

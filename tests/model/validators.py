@@ -7,8 +7,6 @@ line claims. Entries are referred to by number and described once.
 Only runs without dishonest validators are recorded, because the model has no trace steps for them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import wraps

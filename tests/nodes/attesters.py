@@ -1,7 +1,5 @@
 """Four validators that attest to each other, with in-memory ledgers and messages passed in the event loop."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 

@@ -1,7 +1,5 @@
 """A network with governance enabled, for tests of executing governed changes."""
 
-from __future__ import annotations
-
 import secrets
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Fake rosters and keys for tests in which one authority is dishonest."""
 
-from __future__ import annotations
-
 import dataclasses
 from types import SimpleNamespace
 from typing import Any

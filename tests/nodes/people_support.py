@@ -1,7 +1,5 @@
 """Signs statements on a running test network, as its officers, its registrars and a declarant."""
 
-from __future__ import annotations
-
 import secrets
 import time
 from typing import Any

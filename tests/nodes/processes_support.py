@@ -1,7 +1,5 @@
 """Submits statements to validator processes, retrying until they are accepted."""
 
-from __future__ import annotations
-
 from comity._ledger.statement import Statement
 from tests.support.harnesses.validator_processes import ValidatorClient
 

@@ -1,7 +1,5 @@
 """Builds a used validator's data folder: a ledger with tiles, state and notes, and its Raft log."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

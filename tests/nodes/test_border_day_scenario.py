@@ -1,7 +1,5 @@
 """The scenario `border-day`, played in memory: it covers every current event, and each story ends as expected."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS, newest_versions

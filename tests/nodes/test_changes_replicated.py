@@ -3,8 +3,6 @@
 It requests missing changes and accepts repeated ones, without blaming the leader for either.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

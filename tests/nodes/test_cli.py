@@ -1,7 +1,5 @@
 """The command line: exit statuses that scripts can rely on, errors that say what to do, and a light install."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The compose file describes the network that its service `setup` makes."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -4,8 +4,6 @@ Each movement is in a different state at the activation height. Earlier blocks a
 height on, version 3's events apply, also to movements that began earlier.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

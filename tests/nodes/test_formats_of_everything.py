@@ -1,7 +1,5 @@
 """Every row of every table as EPCIS events and WCO responses: the scenario `everything`, played in memory."""
 
-from __future__ import annotations
-
 import json
 from xml.etree import ElementTree
 

@@ -4,8 +4,6 @@ One node has the current program. Another runs an earlier release that lacks a c
 the activation block without writing or signing anything. The archive is then audited under the rules of each height.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`comity bridge lane`: what a dry run leaves alone, and two lanes that share a folder."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """The policy file for a new log key preserves the requirements of the previous file."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -5,8 +5,6 @@ histories, each consistent in itself. Both can become final if the policy accept
 it requires a majority of each side.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from comity._consensus import (

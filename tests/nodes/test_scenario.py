@@ -1,7 +1,5 @@
 """Scenario files: every error is reported with its line and field, and a loaded scenario is consistent."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

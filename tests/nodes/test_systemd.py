@@ -1,7 +1,5 @@
 """The systemd units match the files that the commands create, and systemd accepts them."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

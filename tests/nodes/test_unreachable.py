@@ -1,7 +1,5 @@
 """Reasons for an unreachable node, derived from real gRPC errors, whose texts are not a stable interface."""
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import socket

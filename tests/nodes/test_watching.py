@@ -1,7 +1,5 @@
 """The alert rules and dashboard refer to existing metrics and sections, and the alerts fire when they should."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

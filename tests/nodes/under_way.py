@@ -4,8 +4,6 @@ The first part runs under the old versions, and the second must complete under t
 statements in order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Creates a validator from a test network's configuration files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._nodes.config import load_validator_config

@@ -1,7 +1,5 @@
 """The Makefile's installer, with the real pip and uv, against package indexes on loopback."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import datetime

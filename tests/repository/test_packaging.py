@@ -1,7 +1,5 @@
 """The built packages are complete, and run outside the checkout."""
 
-from __future__ import annotations
-
 import io
 import os
 import re

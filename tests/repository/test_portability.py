@@ -1,7 +1,5 @@
 """The light install and the client work without what only POSIX systems have (see `windows_like`)."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -6,8 +6,6 @@ every bug in the table and prints how quickly each is found; `--write` puts the 
 Exit status: 0 if no invariant was violated (or no more than `--allow` permits), 1 otherwise, 130 if interrupted.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import sys

@@ -5,8 +5,6 @@ unbounded, as it appears to be behind TCP: whatever is sent waits for all that w
 its connection until it is sent again; the rate that TCP gives up after a loss is not modelled.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """A healthy simulated network on a slow link, driven step by step, for figures in virtual time."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 from collections.abc import Callable, Iterator

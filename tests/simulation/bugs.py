@@ -4,8 +4,6 @@ A bug patches the real code of all validators for the duration of a run. It stat
 must be found, and which invariants may find it. A bug that is not found shows a gap in the simulator.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Declarants who lodge many large declarations at once, and resubmit them until they are accepted."""
 
-from __future__ import annotations
-
 from comity._ledger.statement import Statement, sign_statement
 from tests.simulation.clients import Errand, SimulatedClient
 from tests.simulation.corridor import COUNTRIES, START_MS, participant_key

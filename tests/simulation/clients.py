@@ -4,8 +4,6 @@ A client submits to its own authority's validators through their real service, a
 another validator after a time-out, and after a pause following a refusal. Every response is passed to the oracle.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from comity._api.proto import validator_pb2

@@ -4,8 +4,6 @@ Every key is derived from its name, so signatures, and therefore a seed's trace,
 network topology is created once per process in a temporary folder, and loaded by the production code.
 """
 
-from __future__ import annotations
-
 import atexit
 import datetime
 import shutil

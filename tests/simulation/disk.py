@@ -10,8 +10,6 @@ regardless of later syncs. Killing only the process loses nothing.
 to read, and flip a stored bit, which `ledger.store.checksummed` must detect.
 """
 
-from __future__ import annotations
-
 import random
 from bisect import bisect_left, insort
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Verifies, as an outsider would, the evidence bundles that simulated validators produced."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Most faults have an end, and `heal` ends all of them. The validators needed for 
 authority) are never lost permanently; any other fault is allowed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 

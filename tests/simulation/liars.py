@@ -4,8 +4,6 @@ Each kind is the real validator with one behaviour changed. Misbehaviour that sh
 validator that was shown a different root for a size it has executed must keep the note that proves it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -7,8 +7,6 @@ anti-entropy must tolerate anyway. With a `BorderLink`, streams between parties 
 faults.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

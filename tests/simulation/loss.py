@@ -5,8 +5,6 @@ voters: the registrars cannot recover from more. The lost machines either stay d
 and keys after they have been declared lost.
 """
 
-from __future__ import annotations
-
 from comity._ledger.tlog.membership import Role
 from tests.simulation.links import Links
 from tests.simulation.node import Node

@@ -6,8 +6,6 @@ agree unanimously. This module does not use `consensus` or `nodes` to interpret 
 to verify its signatures.
 """
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ a certificate. Each validator does all stateful work itself: executing, hashing 
 So validators that diverge still diverge, and `test_memo.py` compares every cached result with the real function.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Callable, Iterator

@@ -4,8 +4,6 @@ The disk and the wall clock's error survive a restart. The steps and exit status
 decides when a node restarts.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import Executor

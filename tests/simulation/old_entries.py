@@ -4,8 +4,6 @@ Left alone, a newcomer would fetch the few missing bundles within milliseconds. 
 so that it executes repeats, answers reads, cosigns and crashes while it lacks them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from comity._nodes.proto import peer_pb2

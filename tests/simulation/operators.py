@@ -7,8 +7,6 @@ one authority signed, the loser of two competing changes, or an old one.
 They always leave a healthy majority, with a healthy voter of each authority.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Collection, Iterable
 from typing import Any

@@ -5,8 +5,6 @@ References: the invariants of the Raft thesis, figure 3.2; "persist before answe
 a voter of each authority and the finality rule, `docs/explanations/architecture.md`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """The oracle's model of a node's Raft log: which entries are written, which a crash can lose, and which are durable."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any

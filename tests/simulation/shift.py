@@ -5,8 +5,6 @@ validator, an acknowledged statement precedes those submitted after it. The seed
 each starts.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import Any

@@ -12,8 +12,6 @@ authority must be final on every validator. The production network must then do 
 side is down.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import gc

@@ -4,8 +4,6 @@ The tally is saved periodically, so an interrupted run keeps its figures. A fail
 commit, because a random seed may hit a fault that is older than the change under test.
 """
 
-from __future__ import annotations
-
 import collections
 import json
 import os

@@ -1,7 +1,5 @@
 """A validator that reads stored keys as absent signs wrong roots, and none of them becomes final."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

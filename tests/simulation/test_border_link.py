@@ -3,8 +3,6 @@
 In every test the oracle also checks all invariants. Where nothing fails, an election fails the test too.
 """
 
-from __future__ import annotations
-
 from statistics import median
 
 import pytest

@@ -1,7 +1,5 @@
 """The simulator finds planted bugs. `.ci/run full planted` runs the whole table."""
 
-from __future__ import annotations
-
 import pickle
 from pathlib import Path
 

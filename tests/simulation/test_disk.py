@@ -1,7 +1,5 @@
 """The simulated disk reports to the oracle exactly what happened to the bytes."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 from types import SimpleNamespace

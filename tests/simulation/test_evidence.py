@@ -1,7 +1,5 @@
 """Dishonest validators leave evidence that an outsider can verify; honest validators leave none."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.simulation.evidence import kept

@@ -1,7 +1,5 @@
 """Faults that are triggered by an event."""
 
-from __future__ import annotations
-
 from tests.simulation.faults import JOINT_WITHIN_US
 from tests.simulation.membership import InForce, Members
 from tests.simulation.simulation import Simulation

@@ -1,7 +1,5 @@
 """The oracle's decoding of membership changes, compared with the production code."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._consensus import ChangeAction, Configuration, ConfigurationChange, encode_change

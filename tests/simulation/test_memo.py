@@ -1,7 +1,5 @@
 """Results memoised for all validators of a run equal what each would have computed."""
 
-from __future__ import annotations
-
 import dataclasses
 from typing import Any
 

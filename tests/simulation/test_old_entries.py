@@ -1,7 +1,5 @@
 """Newcomers cosign before they have the old entries, through crashes and a lying sender, and get them in the end."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.simulation.simulation import simulate

@@ -1,7 +1,5 @@
 """The oracle in isolation: which behaviours it accepts and which it reports."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An authority loses all its machines under load and recovers with new ones, without violating any invariant."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.simulation.simulation import simulate

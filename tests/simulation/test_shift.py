@@ -1,7 +1,5 @@
 """Every simulated workflow completes when there are no faults."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.simulation import shift

@@ -1,7 +1,5 @@
 """A few seeds of the whole network, and a check that a seed is deterministic. `make simulate` runs many more."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

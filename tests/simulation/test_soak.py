@@ -1,7 +1,5 @@
 """Soak runs: failures are recorded without stopping, the tally is saved, and random failures do not block CI."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

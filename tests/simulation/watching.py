@@ -3,8 +3,6 @@
 The hooks wrap the code under test without changing its arguments or results.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 from functools import wraps

@@ -9,8 +9,6 @@ slow disk delays all of a node's other work, as in reality.
 jobs. Waiting for a pending job runs it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import concurrent.futures

@@ -8,8 +8,6 @@ machine is slow or the process was stopped.
 health checks, retries and polling continue while the clock stands still. The `time` module is left alone.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import math

@@ -1,7 +1,5 @@
 """Builds Go programs that use third-party libraries, or skips the test with a reason if Go is missing."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -5,8 +5,6 @@ chooses from a block of its own. The blocks lie below the ports that commands in
 that the system gives to outgoing connections.
 """
 
-from __future__ import annotations
-
 import random
 import socket
 from contextlib import ExitStack, contextmanager

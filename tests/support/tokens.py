@@ -1,7 +1,5 @@
 """A PKCS #11 token for tests: SoftHSM (Debian: softhsm2) in its own folder, which can be removed and restored."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

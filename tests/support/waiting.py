@@ -1,7 +1,5 @@
 """How tests wait: one deadline for whatever must happen, one setting that scales it, and polling."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import math

@@ -4,8 +4,6 @@ Generated files are committed, so that users need no generator and reviewers see
 Further arguments choose generators, as in `--write reference_pages command_reference`.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

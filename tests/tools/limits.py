@@ -5,8 +5,6 @@ limits appear on the page; or in `INTERNAL`, if no user's input can reach them.
 tests/repository/test_limits.py fails for a module that is in neither.
 """
 
-from __future__ import annotations
-
 import ast
 import importlib
 import re

@@ -4,8 +4,6 @@ The commit's own code gives every answer, so the state of the working tree does 
 three records are complete, and a release is never recorded twice. Its names replace those of the release before.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import subprocess

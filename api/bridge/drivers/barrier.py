@@ -1,7 +1,5 @@
 """Barrier drivers: open a barrier by MQTT message, HTTP request or OPC UA variable. The lane decides when."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Parses the body of a device's message: JSON or XML, alone or in a multipart form. Functions raise Unreadable."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

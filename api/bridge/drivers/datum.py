@@ -4,8 +4,6 @@ GCJ-02 adds an offset of some hundred metres that varies with the position. Its 
 this is the approximation that public converters share, on the Krasovsky ellipsoid. The inverse is found by iteration.
 """
 
-from __future__ import annotations
-
 from math import cos, degrees, pi, radians, sin, sqrt
 from typing import Final
 

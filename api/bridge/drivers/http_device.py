@@ -30,8 +30,6 @@
   after a power cut.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import suppress

@@ -7,8 +7,6 @@ Positions are in millionths of a degree, speeds in tenths of a kilometre per hou
 left out with a remark, so that it cannot cost an alarm.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 from dataclasses import replace

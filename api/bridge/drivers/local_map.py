@@ -6,8 +6,6 @@ differ.
 The ground is treated as flat around the first point. The error is below a metre within about ten kilometres.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

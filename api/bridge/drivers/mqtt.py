@@ -19,8 +19,6 @@ With MQTT 3.1.1, the bridge must guess which messages have waited. It assumes so
 after connecting, and of those that come up to 30 seconds after a stall. So use MQTT 5, or have devices send a time.
 """
 
-from __future__ import annotations
-
 import queue
 import threading
 import time

@@ -1,7 +1,5 @@
 """Opens one connection to an MQTT broker, and explains why that fails. `api.bridge.drivers.mqtt` reconnects."""
 
-from __future__ import annotations
-
 import math
 import queue
 import random

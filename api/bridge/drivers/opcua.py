@@ -1,7 +1,5 @@
 """Connects to OPC UA servers, with encryption and a password if configured; resolves node ids and reads values."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Finds values in the tree of a JSON or XML message. `mapping` describes the syntax of a path."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, NamedTuple

@@ -5,8 +5,6 @@ with navigation seals (consultant.ru/document/cons_doc_LAW_457051). Seal operato
 bridge's configuration gives the paths of the device, code and time.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -39,8 +39,6 @@ default, Traccar's `tampering` and `removing` are incident 07, and its `accident
   an hour.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple

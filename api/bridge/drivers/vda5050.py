@@ -8,8 +8,6 @@ Times without a time zone are read as UTC. Fields that the bridge does not need 
 an unusable field is left out with a remark.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

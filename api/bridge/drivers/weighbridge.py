@@ -9,8 +9,6 @@ properties Gross, Net, Tare, WeightStable, Overload, Underload, Invalid (only in
 is the number of its code in UNECE Recommendation 20.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import socket

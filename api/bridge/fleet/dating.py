@@ -1,7 +1,5 @@
 """Decides when a fleet's report was made, if its own time is missing or wrong."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

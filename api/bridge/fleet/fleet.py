@@ -5,8 +5,6 @@ signed once, and sent until it is final (`api.client.onboard`). The event loop a
 `api.bridge.fleet.runner`.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter

@@ -7,8 +7,6 @@ A signed statement is stored here first, and then in the truck's outbox (`api.cl
 power cut between the two steps, the same bytes go to the outbox again, and the ledger accepts them only once.
 """
 
-from __future__ import annotations
-
 import hashlib
 import sqlite3
 import threading

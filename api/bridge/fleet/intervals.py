@@ -8,8 +8,6 @@ arrival order. Beyond that, the closest reports with equal values merge into one
 outages, where late reports belong.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import Final, NamedTuple
 

@@ -7,8 +7,6 @@ Replay shifts the timestamps as if the recording had just ended. No message is t
 second replay does not duplicate the first.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 import math

@@ -3,8 +3,6 @@
 When `Bridge.run` stops, everything unsent is on disk, and the next run resumes from there.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 import sqlite3

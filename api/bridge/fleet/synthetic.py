@@ -3,8 +3,6 @@
 The messages are valid under the published schemas of their version (see `api.bridge.drivers.vda5050`).
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 from collections import Counter

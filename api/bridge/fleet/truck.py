@@ -38,8 +38,6 @@ reports into statements, and signs each with its truck's key:
   sent back.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Shows the officers for a day those alarms that cannot be signed, because their meaning or their time is unknown."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

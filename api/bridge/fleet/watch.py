@@ -1,7 +1,5 @@
 """Tells the officers of a fleet bridge's faults: a lost broker, and driving trucks that have stopped reporting."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Mapping

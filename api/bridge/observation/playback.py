@@ -1,7 +1,5 @@
 """Feeds recorded events through a lane's own drivers, in the time of the recording."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Protocol

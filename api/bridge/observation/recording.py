@@ -1,7 +1,5 @@
 """Writes and reads the recording of what a lane's devices have sent."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Follows the visits in a lane, and compares what its devices read in each."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Checks of a connection's arguments. A missing value must never widen a selection. No network is used."""
 
-from __future__ import annotations
-
 import datetime
 import math
 import re

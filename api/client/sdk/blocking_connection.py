@@ -1,7 +1,5 @@
 """The blocking form of `api/client/sdk/connection.py`. `make generate` writes this file; do not edit it."""
 
-from __future__ import annotations
-
 import datetime
 import hashlib
 import math

@@ -1,7 +1,5 @@
 """The blocking form of `api/client/sdk/handles.py`. `make generate` writes this file; do not edit it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Protocol
 

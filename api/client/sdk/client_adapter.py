@@ -1,7 +1,5 @@
 """Lets a connection run the blocking code that it shares with the command line, even under asyncio."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager

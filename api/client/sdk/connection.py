@@ -48,8 +48,6 @@ and that a stream is complete. For a proven state, call `get()` on the handle. T
 proof, so pass what it fetches to `comity.verify.verify_file`.
 """
 
-from __future__ import annotations
-
 import datetime
 import hashlib
 import math

@@ -1,7 +1,5 @@
 """Reads a declaration's content from a dictionary or any file, for the command line and the SDK alike."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

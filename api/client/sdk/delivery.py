@@ -3,8 +3,6 @@
 It belongs to one process. A connection makes another after `fork`, because sockets and threads cannot be shared.
 """
 
-from __future__ import annotations
-
 import copy
 import threading
 import weakref

@@ -1,7 +1,5 @@
 """Turns a call's arguments into the fields of a payload, and says what is wrong with them. No network is used."""
 
-from __future__ import annotations
-
 import datetime
 import math
 from collections.abc import Iterator, Mapping, Sequence

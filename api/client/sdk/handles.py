@@ -1,7 +1,5 @@
 """The handles of a connection's records. `make generate` derives `blocking_handles` from this module."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
 from typing import Any, Protocol
 

@@ -29,8 +29,6 @@ A handle's methods, such as `request_amendment` and `declare_import`, seal nothi
 prices are readable, unless you pass `in_the_open=True`.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The folder `out` of a connection's `lodge`, which keeps what opens and proves each version of a declaration."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -11,8 +11,6 @@ With the same participant and `idempotency_key`, `connection.plan` always makes 
 twice. Without a key, a new plan warns if its vehicle has an open or queued trip.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import time

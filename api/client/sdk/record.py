@@ -1,7 +1,5 @@
 """The base of the SDK's records, which show the members of a JSON object as typed attributes."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from functools import cache

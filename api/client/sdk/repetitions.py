@@ -1,7 +1,5 @@
 """Finds the recorded statement that a call of `lodge` repeats. Each sealing differs, so contents are compared."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path

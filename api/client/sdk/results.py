@@ -1,7 +1,5 @@
 """What a connection returns, and the checks that make it more than the gateway's word. No network is used."""
 
-from __future__ import annotations
-
 import os
 import time
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Who a connection signs as, and whom it trusts. No network is used."""
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import inspect

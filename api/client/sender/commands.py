@@ -1,7 +1,5 @@
 """Sends the statements of a command. Its user waits for the results, so nothing stays queued."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from itertools import islice

@@ -6,8 +6,6 @@ a process that has lost its locks lets another delete it. The log's gain, readin
 small device. The journal is kept between transactions (`PERSIST`), so that most of them need no new space.
 """
 
-from __future__ import annotations
-
 import contextvars
 import errno
 import os

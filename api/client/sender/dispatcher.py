@@ -4,8 +4,6 @@ Incidents are sent at once. Other statements share what the link has just manage
 Workers start when there is work, wake on every change, and end when they have been idle for a while.
 """
 
-from __future__ import annotations
-
 import logging
 import random
 import threading

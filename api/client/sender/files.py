@@ -1,7 +1,5 @@
 """Keeps a statement together with its files and its idempotency key, so that whoever queues it also queues those."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable
 from dataclasses import fields

@@ -1,7 +1,5 @@
 """Chooses the gateway for the next attempt: the same one while it works, and otherwise the one that is due first."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from typing import Any

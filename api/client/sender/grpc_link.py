@@ -1,7 +1,5 @@
 """gRPC as a transport of the sender. Each wave of statements is one stream on a lasting channel."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from typing import Any

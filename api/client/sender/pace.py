@@ -1,7 +1,5 @@
 """Chooses the size of a request from what the link has just managed. Times come in as arguments."""
 
-from __future__ import annotations
-
 import math
 
 import httpx

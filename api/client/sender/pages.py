@@ -4,8 +4,6 @@ SQLite finds a row through the header, the schema and the interior pages, so one
 needs only the row's own page. An outbox has no free pages (`auto_vacuum`), so no deleted row comes back.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterator
 from contextlib import suppress

@@ -4,8 +4,6 @@ Several senders may work on one queue without a leader: each sends only the head
 same bytes once.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Callable, Iterable, Iterator, Sequence

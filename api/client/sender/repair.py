@@ -3,8 +3,6 @@
 The damaged file stays in place until the new one is complete, so a repair that a power cut interrupts is repeated.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import logging

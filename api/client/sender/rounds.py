@@ -1,7 +1,5 @@
 """Tries once to send what a queue holds, for callers that choose the moment and the client themselves."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 With a blocking client nothing ever suspends, so `run_blocking` runs such a coroutine without an event loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import errno

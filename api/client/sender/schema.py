@@ -3,8 +3,6 @@
 SQLite has no checksums of its own, so a flipped bit in a value is found only by those that are stored here.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 import zlib

@@ -3,8 +3,6 @@
 A link is a blocking or an asyncio client. It needs `submit`, and for the other steps `proof` and `put_attachment`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Keeps an incident in a queue in memory when the outbox cannot store it, so that a gateway still hears of it."""
 
-from __future__ import annotations
-
 from comity._api.client.sender.files import key_of
 from comity._api.client.sender.queue import Queue
 from comity._ledger.statement import Statement, parse_statement

@@ -5,8 +5,6 @@ backup in another thread does ("How To Corrupt An SQLite Database File", section
 The tally is written after a commit and not synced. It may therefore be behind the outbox, but never ahead of it.
 """
 
-from __future__ import annotations
-
 import os
 import struct
 import zlib

@@ -3,8 +3,6 @@
 Nothing that a gateway says is believed: `update_trust` takes only signed steps that continue the file.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable

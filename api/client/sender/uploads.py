@@ -1,7 +1,5 @@
 """Uploads a file in parts that suit the link. The gateway keeps the parts, so an upload resumes after any failure."""
 
-from __future__ import annotations
-
 import hashlib
 import time
 from typing import Any

@@ -25,8 +25,6 @@ A connection needs an `outbox` folder to retry a step that came too early. Witho
 raises the rejection at once, and you must repeat the call later.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from comity._api.client.errors import NON_GATEWAY_PROBLEM_TYPE, ProblemError, RejectedStatement

@@ -1,7 +1,5 @@
 """The records that may wait for a routine step. It is a cache in the store's `meta`, and each start rebuilds it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from comity._api.connect.followers.events import RecordEvent

@@ -14,8 +14,6 @@ Each [statement](docs/reference/contracts.md) is an event of its kind. These kin
 | `CONTRACT.affected` | a statement about another record has changed its state |
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field, fields, replace
 from fnmatch import fnmatchcase

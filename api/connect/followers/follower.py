@@ -1,7 +1,5 @@
 """What both followers share: a batch of verified progress, which is stored whole or not at all."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ used before it is proven to be part of a log that both authorities cosigned. Sig
 them and to `comity audit`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The follower's verified state, as the planner and the decider read it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

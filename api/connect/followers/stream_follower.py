@@ -5,8 +5,6 @@ the event. The event's version and state, and that no event is missing, are the 
 by looking at the record once it is due, so one whose effect was undone before that is not reported.
 """
 
-from __future__ import annotations
-
 import heapq
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Turns the messages of the inbox into statements. A message is done once the verified log has all of them."""
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Collection, Mapping

@@ -29,8 +29,6 @@ pending. Such an answer is still refused while a newer amendment is on its way, 
 [requires named decisions](docs/reference/declarations.md#a-decision-names-its-version), as a new ledger does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any

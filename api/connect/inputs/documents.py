@@ -22,8 +22,6 @@ JSON must be in UTF-8, and XML in the encoding that it declares. CSV follows the
 The log names the UCR of each message that led to a statement.
 """
 
-from __future__ import annotations
-
 import base64
 import codecs
 import json

@@ -1,7 +1,5 @@
 """Plans the lodging, or the amendment, of a declaration in a national format."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial

@@ -39,8 +39,6 @@ connector then ignores `webhook-id`, `message_id` and the id of a declaration's 
 same only if their kind and subject are equal too.
 """
 
-from __future__ import annotations
-
 import codecs
 import json
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Plans the statements about one of our own import declarations, and finds the export of a file without a link."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The queue of received messages. Equal bytes under equal ids are stored once; `identity` finds other repeats."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

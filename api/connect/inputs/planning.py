@@ -5,8 +5,6 @@ from its identity. The ledger takes one statement for each `cti`, so nothing is 
 loses its data or runs twice. For the same reason it is safe to sign anew, however long a message has waited.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Keeps incoming messages about one record in the order of their arrival."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 

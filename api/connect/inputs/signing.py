@@ -1,7 +1,5 @@
 """Seals and signs the statement for an intent. A content that its author has sealed is signed as it is."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass

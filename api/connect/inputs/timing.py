@@ -31,8 +31,6 @@ old control's result waited, it could close the next control. These answers are 
 - a second release.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

@@ -20,8 +20,6 @@ message is taken.
 answers 409 to an id that it already has.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from typing import Protocol

@@ -1,7 +1,5 @@
 """The queue of one output. All events about a record wait together, which keeps them in order."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass
 from enum import IntEnum

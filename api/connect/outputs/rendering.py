@@ -37,8 +37,6 @@ comment at the end lists each value's source, and what is still missing. The fol
 wait while a profile has an error.
 """
 
-from __future__ import annotations
-
 import base64
 import datetime
 import json

@@ -12,8 +12,6 @@ because a new release can judge differently. If it does not know which verdict i
 data, it sends the present one. `replay` and `reconcile` do not cover these events.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Signs and sends routine steps, one at a time, so that each is judged by the state that the last one left."""
 
-from __future__ import annotations
-
 import json
 import logging
 import time

@@ -85,8 +85,6 @@ For availability, you can run several copies of the connector, each with its own
 ledger takes each step once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property

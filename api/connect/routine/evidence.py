@@ -1,7 +1,5 @@
 """What must have been reported before a truck is started, or is recorded as unloaded."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._api.connect.errors import NotDueError, NotRoutineError

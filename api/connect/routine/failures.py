@@ -1,7 +1,5 @@
 """Keeps a record on which the connector's code fails from stopping the routine steps of other records."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Makes a plan from a carrier's request, its declarations, the corridor and the register, and from nothing else."""
 
-from __future__ import annotations
-
 import datetime
 from base64 import b32encode
 from collections.abc import Mapping, Sequence

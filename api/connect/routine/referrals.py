@@ -3,8 +3,6 @@
 It does so only afterwards: an obstacle that passes by itself needs nobody, and no carrier learns of a selection sooner.
 """
 
-from __future__ import annotations
-
 from comity._api.connect.config import Routine
 from comity._api.connect.followers.records import Intent
 from comity._api.connect.routine.sampling import is_selected

@@ -17,8 +17,6 @@ The carrier might also move the goods to another truck. So after the cancellatio
 that is sealed for each of those declarations, unless the plan was cancelled as [unused](#unused-plans).
 """
 
-from __future__ import annotations
-
 import hmac
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """The reasons why a request is not planned, in the form in which the gateway shows them to its carrier."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 

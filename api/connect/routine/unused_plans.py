@@ -20,8 +20,6 @@ A truck that shuttles therefore needs no officer. Its carrier may request the ne
 declarant. For other goods, the carrier should wait until the truck has weighed in for the present trip.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from comity._contracts.declaration.record import load_declaration

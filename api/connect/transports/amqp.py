@@ -1,7 +1,5 @@
 """AMQP 0-9-1 as a transport: connections, and persistent messages with publisher confirms."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace

@@ -5,8 +5,6 @@ while the connector cannot write, it does not consume. Holding the delivery woul
 after its consumer timeout, and counts that too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from hashlib import sha256
 

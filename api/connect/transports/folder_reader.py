@@ -1,7 +1,5 @@
 """Receives the files of a watched folder. Hidden files are work in progress."""
 
-from __future__ import annotations
-
 import logging
 import os
 import re

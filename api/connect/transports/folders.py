@@ -1,7 +1,5 @@
 """Delivers to a folder. Hidden files are work in progress."""
 
-from __future__ import annotations
-
 import errno
 import os
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Receives signed webhooks, as Standard Webhooks specifies them (symmetric signatures, `v1`)."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import sqlite3

@@ -1,7 +1,5 @@
 """Sends signed webhooks, as Standard Webhooks specifies them (symmetric signatures, `v1`)."""
 
-from __future__ import annotations
-
 import datetime
 import time
 from contextlib import suppress

@@ -24,8 +24,6 @@ hash of its *sealed* file. If the file is not attached, the whole reference is s
 agency's certificate, so attach its file, or give no hash.
 """
 
-from __future__ import annotations
-
 import hashlib
 import mimetypes
 import re

@@ -13,8 +13,6 @@ authority opens its own box, and compares the fields with the commitments
 (`contracts.declaration.private_fields.reveal`). Nobody else can check the box of the other authority.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

@@ -10,8 +10,6 @@ authority stores them.
 Gateways and clients use this module. It needs neither grpc nor fastapi.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final

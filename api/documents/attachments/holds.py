@@ -9,8 +9,6 @@ nobody lifts a hold without having seen it.
 Gateways and clients use this module. It needs neither grpc nor fastapi.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final

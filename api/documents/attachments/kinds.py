@@ -3,8 +3,6 @@
 Gateways and clients use this module. It needs neither grpc nor fastapi.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Each names the `authority` whose gateway stores it, and some give a `reason`. Th
 authority requested or did. It is not verified here.
 """
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Mapping
 from typing import cast

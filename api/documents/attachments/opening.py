@@ -6,8 +6,6 @@ copy another declaration's hashes and commitments, and have its fields opened as
 It does not decide who may read the result.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any

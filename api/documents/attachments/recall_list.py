@@ -1,7 +1,5 @@
 """The file of a recall: its period, and the crossings that the officer has reviewed. It is JSON."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import NamedTuple

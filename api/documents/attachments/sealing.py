@@ -19,8 +19,6 @@ A gateway refuses a declaration without its envelope. `comity envelope open` and
 the values do not match the commitments, or are invalid in a declaration.
 """
 
-from __future__ import annotations
-
 import base64
 import secrets
 import time

@@ -1,7 +1,5 @@
 """The first thing on a printed certificate or journey: what it is about, and the three answers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from reportlab.lib.colors import HexColor

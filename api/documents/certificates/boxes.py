@@ -4,8 +4,6 @@ The order follows the CMR consignment note: parties, carriers, places, vehicle, 
 judged here. The verdict is that of the assessment, and each weighing and number has the witness that the summary names.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple

@@ -8,8 +8,6 @@ Each certificate is verified before it is handed out.
 `api.gateway.routes.proofs.certificates` decides who may have a certificate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING

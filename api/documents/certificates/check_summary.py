@@ -3,8 +3,6 @@
 The texts come from the verification page (`api/messages/verify.json`). The English ones match `comity verify`.
 """
 
-from __future__ import annotations
-
 from comity._api.documents.certificates.translations import utc
 from comity._api.messages.formatting import translate, word
 from comity._contracts.proofs.certificate_check import CertificateReport

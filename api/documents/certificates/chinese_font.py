@@ -8,8 +8,6 @@ Promises: the same characters give the same bytes.
 Needs fontTools and the font as a package (the extra `certificate`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import cache, lru_cache
 from hashlib import sha256

@@ -3,8 +3,6 @@
 No contract has checked the shape of a sealed value, so whatever is not recognised is shown as it is.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -4,8 +4,6 @@ What does not fit is cut with a mark, and `continuation` has it in full for the 
 nothing like a stamp: only the attached file proves anything.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Draws the custody bar and the QR code of the printed certificate, and defines the page dimensions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 

@@ -3,8 +3,6 @@
 A journey is printed only if every leg holds. One that is not in order is printed, and says so first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import partial
 from hashlib import sha256

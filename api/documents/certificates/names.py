@@ -4,8 +4,6 @@ It also proves that an unloading is an officer's, which the movement's record do
 a whole. So one that may name a person, or has anything but a name, roles and keys, is left out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from comity._contracts.escort.changeover import timeline_of

@@ -1,7 +1,5 @@
 """Puts the parts of a printed certificate or journey on pages, with the fonts that their texts need."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial

@@ -21,8 +21,6 @@ as new. The verifier lists any statements since the paper was printed. The QR co
 `comity.crossing.v1`, the MRN, the proof's SHA-256, and the checkpoint's origin, size and root.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

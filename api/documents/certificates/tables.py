@@ -1,7 +1,5 @@
 """Tables and headings of a printed certificate."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from reportlab.lib.units import mm

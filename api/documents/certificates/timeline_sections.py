@@ -1,7 +1,5 @@
 """Words what a movement's record adds to a printed certificate: readings, findings, rulings, documents and the like."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import Any

@@ -6,8 +6,6 @@ Times are printed in UTC, as on the ledger, next to each country's official time
 from the corridor, by default the pilot. Text from statements is not escaped here; the layout does that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any

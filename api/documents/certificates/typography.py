@@ -1,7 +1,5 @@
 """The fonts and styles of the printed certificate. Escapes external text, so that it cannot alter the page."""
 
-from __future__ import annotations
-
 import re
 from collections import OrderedDict
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ Each verdict has its own word, symbol and weight, so that it survives a copy in 
 every kind that is not resolved is named here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -34,8 +34,6 @@ cannot, the report says that they were not compared. A spreadsheet that names a 
 `possibly_already_lodged`.
 """
 
-from __future__ import annotations
-
 import datetime
 import enum
 import hashlib

@@ -14,8 +14,6 @@ example, China's list has no code for FCA, so the row `3,FCA,write` writes it wi
 read as FOB.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 

@@ -30,8 +30,6 @@ packing list has its values, with keys such as `file2.columns.gross_mass` and `f
 only for joined files.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

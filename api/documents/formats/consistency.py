@@ -3,8 +3,6 @@
 Figures agree if rounding explains their difference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
 

@@ -3,8 +3,6 @@
 They are computed from the payload, so they are the same for every format and include the user's corrections.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The codes of countries and currencies. The contracts accept any letters, so that a new code needs no new version."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 
 from comity._api.documents.money import CURRENCY_CODES

@@ -3,8 +3,6 @@
 No contract can check a value once it is sealed, so these checks come before sealing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from decimal import Decimal

@@ -18,8 +18,6 @@ with a role of customs, terminal, agency or auditor, until you confirm [the key'
 asks about such a row unless you gave its role with `--role`. In a script, it leaves the row out.
 """
 
-from __future__ import annotations
-
 import base64
 import datetime
 import re

@@ -4,8 +4,6 @@
 instead, so that the user sees all of them at once.
 """
 
-from __future__ import annotations
-
 import importlib
 from types import ModuleType
 

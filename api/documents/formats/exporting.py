@@ -11,8 +11,6 @@ key](docs/reference/sealed-data.md#letting-the-gateway-open). Otherwise they are
 name an archive in place of the gateway, and give the envelope and the goods list with `--attachment`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any

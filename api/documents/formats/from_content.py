@@ -4,8 +4,6 @@ It gets back every value that `to_content.ContentBuilder` was given, with two ex
 ledger counts whole grams and whole minor units of a currency, and it has no place for a document without a number.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Mapping
 from decimal import Decimal

@@ -23,8 +23,6 @@ the reason, or a *fault*. A very long report is cut: it keeps faults and values 
 `POST /v1/import` returns the same report and an unsealed payload. The gateway seals, signs and keeps nothing.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace

@@ -1,7 +1,5 @@
 """What a format provides (`Format`), what it is given, and what an export returns (`DeclarationDraft`)."""
 
-from __future__ import annotations
-
 import datetime
 import uuid
 from collections.abc import Callable, Mapping, Sequence

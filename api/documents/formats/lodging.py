@@ -1,7 +1,5 @@
 """Seals a prepared declaration and its files for signing, and compares it with one that is already lodged."""
 
-from __future__ import annotations
-
 import hashlib
 import secrets
 from collections.abc import Mapping, Sequence

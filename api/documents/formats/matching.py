@@ -4,8 +4,6 @@ Any number of rows belong to the only item that has their article or name, as pa
 tariff code or an equal quantity, pairs only one product with one item.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections import defaultdict

@@ -7,8 +7,6 @@ known, or is sealed. Nothing has a default that could be mistaken for data.
 A field is named by its path, such as `consignor.name` or `items[0].tariff_codes.CN`. Reports use these names.
 """
 
-from __future__ import annotations
-
 import datetime
 from dataclasses import dataclass, field
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Compares identifiers and names as people type them. Names in different scripts say nothing about each other."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterator

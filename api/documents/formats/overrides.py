@@ -3,8 +3,6 @@
 A name is a path as the report writes it. `items[*].origin` sets the field in every item that lacks it.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import re

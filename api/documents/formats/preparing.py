@@ -50,8 +50,6 @@ To choose the sealed fields yourself, use `comity import --open`, `comity envelo
 `comity sign` and `comity submit` seal nothing. They refuse readable parties or prices, unless you give `--open`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass

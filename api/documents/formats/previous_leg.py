@@ -1,7 +1,5 @@
 """What an import is given about the previous leg of a journey, besides its certificate."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Reads and writes a profile as TOML. People edit the file, so every key and code is checked, with its line."""
 
-from __future__ import annotations
-
 import datetime
 import json
 import re

@@ -21,8 +21,6 @@ With a profile from a complete declaration, a repeated consignment of one item s
   mass and packages, which `DecMessage` does not state.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 An answer is a key of a mapping and a text, such as `mass_unit` and `kg`, or `rows.Freight` and `charge`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

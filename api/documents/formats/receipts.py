@@ -1,7 +1,5 @@
 """Receipts, by which a national system reports the steps of an import procedure."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar
 

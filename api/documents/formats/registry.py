@@ -17,8 +17,6 @@ Manifests, receipts, SPS certificates and PDFs are recognised, and refused. XML 
 refused, so no entity is expanded and nothing is fetched.
 """
 
-from __future__ import annotations
-
 import importlib
 import pkgutil
 import re

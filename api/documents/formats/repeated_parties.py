@@ -1,7 +1,5 @@
 """Finds the name or the number of a sealed party in the texts that stay readable."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable, Collection, Iterator, Mapping

@@ -6,8 +6,6 @@ so one that the reader overlooks still appears in the report. Reading a value wi
 Problems and warnings are messages of the catalogue (`api/messages`), so that the console can translate them.
 """
 
-from __future__ import annotations
-
 import datetime
 import enum
 import re

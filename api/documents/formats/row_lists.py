@@ -1,7 +1,5 @@
 """Finds the rows of a list in a workbook or CSV, by the headings of its columns."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable, Collection, Iterator, Mapping

@@ -18,8 +18,6 @@ A row is left out if it is hidden, struck out or listed twice, or if its plate i
 attested.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress

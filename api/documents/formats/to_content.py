@@ -1,7 +1,5 @@
 """Builds the content of a declaration from the model, and reports its problems where their values came from."""
 
-from __future__ import annotations
-
 import datetime
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence

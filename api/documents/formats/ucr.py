@@ -19,8 +19,6 @@ A colleague with another key derives another UCR from the same file. Online, the
 you may read it and its gross mass is the same. Offline it cannot, so sign offline only what you know to be new.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac

@@ -1,7 +1,5 @@
 """Converts quantities between the units of UN/ECE Recommendation 20 that differ only by a fixed factor."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from comity._api.documents.formats.codes import CodeTable

@@ -6,8 +6,6 @@ processing instructions are ignored. Elements are looked up by local name, becau
 of a format and some systems omit them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress

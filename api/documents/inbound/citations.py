@@ -16,8 +16,6 @@ If no export is found, nothing is signed. The connector waits if the cited expor
 goods to load. Otherwise an officer can check the file, and record it with `comity inbound record FILE --ucr UCR`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress

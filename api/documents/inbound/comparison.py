@@ -4,8 +4,6 @@
 another unit or currency, and silence must not look like agreement. Currencies are shown side by side, never converted.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass

@@ -4,8 +4,6 @@ A statement has at most 32 KiB, so the items of a large declaration are added up
 totals anyway.
 """
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Iterator, Mapping
 from decimal import ROUND_HALF_UP

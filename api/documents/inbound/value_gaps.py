@@ -1,7 +1,5 @@
 """Compares the values of many exports with those of their imports, and counts what cannot be compared."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from fractions import Fraction

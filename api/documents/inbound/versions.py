@@ -1,7 +1,5 @@
 """The references by which a national system's files name a version of an export declaration."""
 
-from __future__ import annotations
-
 import uuid
 
 from comity._api.documents.formats.interface import short_reference

@@ -47,8 +47,6 @@ An officer signs for the authority, so a former officer cannot read the statemen
 that they decided on.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import OrderedDict

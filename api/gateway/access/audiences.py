@@ -4,8 +4,6 @@ Every operation declares its *audience*, or stands in the list of public operati
 that does neither. A caller without a valid token gets 401, and one outside the audience gets 404.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Final

@@ -17,8 +17,6 @@ A gateway shares its capacity so that no caller can take it all:
 If a proxy answers with 413, raise its body limit. After 403 or 407, add the gateway to the client's `no_proxy`.
 """
 
-from __future__ import annotations
-
 import ipaddress
 from collections import Counter
 from collections.abc import Hashable

@@ -19,8 +19,6 @@ The setting adds no document that the declaration cites but the truck did not us
 for another firm. The added records appear only inside the certificate, and cannot be fetched on their own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 

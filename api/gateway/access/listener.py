@@ -1,7 +1,5 @@
 """The caller of an event stream, whose rights may change while the stream is open."""
 
-from __future__ import annotations
-
 import asyncio
 
 from comity._api.gateway.access.access import AccessControl

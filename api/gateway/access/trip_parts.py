@@ -1,7 +1,5 @@
 """Works out from a movement's record which firms have a part in it. Having written about a trip is no part."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from types import SimpleNamespace
 from typing import Final, cast

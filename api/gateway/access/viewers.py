@@ -1,7 +1,5 @@
 """Callers and the viewers of records. This module needs no token library, so the light install can use it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

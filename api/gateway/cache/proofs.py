@@ -6,8 +6,6 @@ membership or a log key changes, because the old signatures may fail under the n
 The cache is limited in bytes and evicts the least recently used entry. The caller checks access on every request.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 
 from comity._api.proto import validator_pb2 as wire

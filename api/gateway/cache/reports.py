@@ -1,7 +1,5 @@
 """Shares the results of costly queries between the consoles that poll them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from collections.abc import Callable, Coroutine, Hashable

@@ -10,8 +10,6 @@ The caller checks the width against the newest final checkpoint on every request
 each reader fetches them once.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 
 from comity._ledger.merkle import HASH_BYTES

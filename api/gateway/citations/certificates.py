@@ -1,7 +1,5 @@
 """Finds a cited certificate among a declaration's sealed files, and verifies it under the operator's trust files."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from collections.abc import Sequence

@@ -35,8 +35,6 @@ queue of the officer's own side, until the differences change. A program does th
 whose `sha256` is the `digest` of the comparison's result.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ sizes, and the subjects of envelopes and goods lists can be rebuilt from the fil
 A file costs no memory. Calls may come from any thread.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager

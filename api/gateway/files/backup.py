@@ -9,8 +9,6 @@ or deletions, or it or one of its databases was started anew, the backup keeps i
 behind its backup, or whose holds were restored from it, is paused (`api.gateway.files.journals`).
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Prometheus metrics of the attachment copier."""
 
-from __future__ import annotations
-
 from prometheus_client import CollectorRegistry, Counter, Gauge
 
 

@@ -3,8 +3,6 @@
 Losing any of it loses no file: the copier reads the log again, and verifies every download.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from pathlib import Path
 from typing import NamedTuple

@@ -20,8 +20,6 @@ HTTPS for that. It first fetches those that a reader is waiting for, and then en
 photos and tracks. It asks for a missing file for 30 days, and afterwards only when a reader wants it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import ssl

@@ -9,8 +9,6 @@ Guarantees: a response that reports files as deleted is accepted only if they ar
 This module deletes nothing itself.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

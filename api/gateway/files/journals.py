@@ -29,8 +29,6 @@ they pause all deletion. Meanwhile a request to erase gets 503, and backups remo
 alert `ComityError` report the pause.
 """
 
-from __future__ import annotations
-
 import secrets
 import threading
 import time

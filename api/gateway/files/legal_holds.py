@@ -16,8 +16,6 @@ A legal hold on a truck covers the tracks and photos of its movements, but not t
 on each declaration, by its UCR.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress

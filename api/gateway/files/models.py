@@ -1,7 +1,5 @@
 """Response models for the files that a gateway stores: attachments, erasures, legal holds and envelope keys."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from pydantic import Field

@@ -11,8 +11,6 @@ if they share a folder by mistake.
 `api.gateway.enrolments`, `api.gateway.holds` and `api.gateway.trucks` define the content of notices.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import os

@@ -24,8 +24,6 @@ If a file has not arrived from the other gateway, the response is 404 `attachmen
 file next, and `--wait` waits for it. [The other refusals](docs/reference/http.md#problems) also say why.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Mapping

@@ -1,7 +1,5 @@
 """The gateway's record of what it has decrypted, for whom and when. It contains no file names and no values."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Unfinished downloads of the copier, and unfinished uploads. Losing them loses no file, and each is verified."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

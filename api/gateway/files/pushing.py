@@ -4,8 +4,6 @@ The other gateway's copier lists the files that it lacks, and receives them in p
 download, so it need not trust us. We send only files that a final statement names, which its copier could also read.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable

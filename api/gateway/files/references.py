@@ -1,7 +1,5 @@
 """Finds the statements that refer to a file, and the subject that the file belongs to."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """What a restore would do, as it is shown before anything is changed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from comity._ledger.time_format import time_text

@@ -12,8 +12,6 @@ who may not read a file gets the same response as for a missing file. A file bel
 (`api.gateway.files.legal_holds`).
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -6,8 +6,6 @@ personal data other than its subject: a UCR, an MRN or a participant id.
 In an SQLite file, the table is called `erasures` for both uses. Calls are thread-safe.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass

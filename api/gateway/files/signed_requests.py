@@ -6,8 +6,6 @@ another ledger.
 `api.gateway.files.legal_holds` and `api.gateway.files.erasures` interpret the requests.
 """
 
-from __future__ import annotations
-
 import base64
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The rows of holds and erasure requests, and how rows from elsewhere are added to a table of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

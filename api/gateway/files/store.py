@@ -21,8 +21,6 @@ A corrupt file is moved to `damaged/`, and counted in `comity_gateway_attachment
 expires, with all its versions in a bucket.
 """
 
-from __future__ import annotations
-
 import hashlib
 import time
 from collections.abc import Callable, Iterator

@@ -4,8 +4,6 @@ Both directions only add, and a lift removes its hold. So a gateway that has los
 the backup, and a restore undoes no lift that has survived. The functions raise OSError.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 import time

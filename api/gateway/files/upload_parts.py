@@ -1,7 +1,5 @@
 """Collects the parts of uploads that come over a thin link. Losing them loses no file: the sender begins again."""
 
-from __future__ import annotations
-
 import hashlib
 import threading
 from functools import cached_property

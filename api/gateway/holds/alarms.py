@@ -3,8 +3,6 @@
 The console, the command and a lane that was cut off all give only one plate or MRN.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

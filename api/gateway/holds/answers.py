@@ -1,7 +1,5 @@
 """What this side's hold changes in the answers about a truck."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import Any

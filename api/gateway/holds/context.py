@@ -1,7 +1,5 @@
 """The parts of a gateway that the coroutines of this package work with."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from comity._api.gateway.access.access import AccessControl

@@ -17,8 +17,6 @@ A lane also reports up to 50 stops that were placed on its machine with `comity 
 holds, but no other lane gets them, and you lift them on that machine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property

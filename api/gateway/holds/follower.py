@@ -44,8 +44,6 @@ after [a note of the lift](#the-note-of-a-lifted-hold). The gateway reports `hol
 reviewed the restored holds, in the console or with `comity movement holds --reviewed`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

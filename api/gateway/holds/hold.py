@@ -31,8 +31,6 @@ The gateway keeps each lift for a year, with its officer and its reason, and sho
 includes lifts on a lane's machine, once the lane has reported them.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

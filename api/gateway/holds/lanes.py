@@ -1,7 +1,5 @@
 """What a lane's report does to the holds, and what the lane is told of them. Calls block on the disk."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Lists this side's holds by truck, their lifts, and the lifts that the ledger does not have yet."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Places and lifts holds on an officer's order, and previews a lift. The coroutines raise Problem."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import Collection, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Stores this side's holds, their lifts, and how far they have followed the log."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import math

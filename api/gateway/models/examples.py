@@ -3,8 +3,6 @@
 A test checks each example against its model in `api.gateway.models.records`.
 """
 
-from __future__ import annotations
-
 import json
 from importlib.resources import files
 from typing import Any

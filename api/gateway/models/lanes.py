@@ -1,7 +1,5 @@
 """The documents of the live lanes. Unknown members of a report are dropped, so that a lane may be upgraded first."""
 
-from __future__ import annotations
-
 from typing import Annotated, Self
 
 from pydantic import BaseModel, ConfigDict, Field, model_validator

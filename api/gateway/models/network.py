@@ -1,7 +1,5 @@
 """Response models for the network: its status, members, evidence and governance."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from pydantic import Field

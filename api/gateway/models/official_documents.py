@@ -1,7 +1,5 @@
 """The JSON models of the routes about official documents."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import BaseModel, Field

@@ -1,7 +1,5 @@
 """What relied on a signer, and how a recall stands."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from pydantic import Field

@@ -5,8 +5,6 @@ Time fields end in their unit. Bytes are lower-case hex, or base64 in `statement
 The routes build their responses directly, and tests check them against these models.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field, WithJsonSchema

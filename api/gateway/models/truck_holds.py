@@ -1,7 +1,5 @@
 """The list of this side's holds on trucks, and of their lifts."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field

@@ -8,8 +8,6 @@ removed a doubt since is a later entry, which finds the same trips. The result m
 no reader.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Reads pages of the validators' record lists (`contracts.queries.lists`), filtered for the caller."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -4,8 +4,6 @@ A movement does not name the suspect, so its listing cannot look the recall up. 
 crossings apart, grouped by recall. Only the first row of an open recall's group is read.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from comity._api.gateway.access.viewers import Principal

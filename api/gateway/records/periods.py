@@ -1,7 +1,5 @@
 """Periods of block time in queries, and scans of the lists that are sorted by time."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from collections.abc import AsyncIterator, Iterable, Sequence

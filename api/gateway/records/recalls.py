@@ -21,8 +21,6 @@ closes the recall only if no crossing is unsigned or unreviewed, and no record h
 officer can add the unreviewed crossings to the recall, or expressly leave them out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any

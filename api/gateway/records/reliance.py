@@ -4,8 +4,6 @@ It reads the signer's index rows of the period, and the movements that they lead
 the rules. Like `lookup`, this module works on the light install.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterable
 from contextlib import nullcontext

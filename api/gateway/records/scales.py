@@ -1,7 +1,5 @@
 """Compares scales from the validators' totals, and turns a listed one into a task."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from functools import partial

@@ -1,7 +1,5 @@
 """Describes records of any contract for lists: summary, tasks and priority, and whether the caller may see them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
 from functools import partial

@@ -1,7 +1,5 @@
 """Finds the terminals that lack their steps or their place, and the trips that a yard's new place would shut out."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 from typing import Any

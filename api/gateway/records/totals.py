@@ -1,7 +1,5 @@
 """Reads the validators' running totals (`contracts.queries.figures.totals`)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._api.gateway.core import Gateway

@@ -3,8 +3,6 @@
 A plate is looked up in the validators' index, so the cost follows that truck's trips in the period, and not its firm's.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable, Collection
 from typing import Annotated, NamedTuple
 

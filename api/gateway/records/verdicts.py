@@ -1,7 +1,5 @@
 """Gives a trip's verdict as JSON, from the records that a crossing certificate would have, without proving them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict
 from typing import Any, Literal

@@ -3,8 +3,6 @@
 FastAPI admits the caller before the route runs. `CallerDep` only authenticates, and declares nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Annotated

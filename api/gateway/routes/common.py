@@ -1,7 +1,5 @@
 """Shared code of the HTTP routes: authentication, size-limited bodies, identifiers and OpenAPI descriptions."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable, Mapping, MutableMapping

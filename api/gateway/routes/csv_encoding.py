@@ -1,7 +1,5 @@
 """The parameter by which the sender of a CSV file states its encoding."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import Query

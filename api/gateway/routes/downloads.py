@@ -1,7 +1,5 @@
 """Responses that carry a file somebody uploaded. A browser saves them, and never renders them as a gateway's page."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncGenerator, Callable, Mapping

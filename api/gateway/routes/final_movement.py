@@ -1,7 +1,5 @@
 """Reads a movement whose record has its history (`escort` 4), for the documents that are made from it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Pagination of lists: page sizes and encrypted cursors."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hashlib

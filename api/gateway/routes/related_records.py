@@ -1,7 +1,5 @@
 """Selects the declarations and documents of a movement that a caller's crossing certificate has."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 

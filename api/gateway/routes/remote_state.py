@@ -1,7 +1,5 @@
 """Runs contract code at a gateway, on records that it fetches from the validators as they are needed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from comity._api.gateway.access.viewers import RECORDS_PER_QUERY

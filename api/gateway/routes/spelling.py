@@ -3,8 +3,6 @@
 A parameter that resembles none of its route is ignored, because proxies and callers add their own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from fastapi import Request

@@ -1,7 +1,5 @@
 """Validates the declaration, movement or participant in a URL path, and checks that the caller may see it."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import Path

@@ -1,7 +1,5 @@
 """Admission control for HTTP requests: decides whether a request gets a slot (`api.gateway.access.capacity`)."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Hashable

@@ -1,7 +1,5 @@
 """Gives a running gateway its renewed certificates: towards its validators, and for HTTPS."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 

@@ -10,8 +10,6 @@ Guarantees: a slow client that keeps reading or sending a body is not disconnect
 admitted request, so a flood displaces only itself.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 

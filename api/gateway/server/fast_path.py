@@ -7,8 +7,6 @@ Guarantees: the response is identical to FastAPI's, including all headers; a tes
 requests without a query string take the fast path. Everything else goes to FastAPI.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, MutableMapping
 from dataclasses import dataclass

@@ -8,8 +8,6 @@ ends with OK only after all its responses, and a stream of events never does.
 Submitting needs no token, because a statement is signed. Status and events need one, as over HTTP.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 import time

@@ -6,8 +6,6 @@ when too many requests are open.
 `api.gateway.server.serve` opens the ports.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from typing import Any

@@ -3,8 +3,6 @@
 They are not refused, because the previous release accepts such requests. Parameters that are not ours pass in silence.
 """
 
-from __future__ import annotations
-
 from starlette.datastructures import QueryParams
 
 from comity._api.gateway.routes.spelling import parameter_names

@@ -1,7 +1,5 @@
 """A gateway's periodic work on its stored state. Each task runs until it is cancelled."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from functools import partial

@@ -1,7 +1,5 @@
 """Completes FastAPI's OpenAPI description, so that it is valid and that the usual generators make clients of it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

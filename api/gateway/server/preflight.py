@@ -1,7 +1,5 @@
 """Checks what a gateway needs from its machine, where a failure would otherwise be silent or misleading."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

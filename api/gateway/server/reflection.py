@@ -1,7 +1,5 @@
 """gRPC server reflection, by which tools such as grpcurl learn the gateway's service without its `.proto` file."""
 
-from __future__ import annotations
-
 import importlib.util
 
 import grpc.aio

@@ -1,7 +1,5 @@
 """Adds to a response what its reader must know, and what no single route can tell: in a header, and in its JSON."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from typing import Any

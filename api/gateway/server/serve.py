@@ -4,8 +4,6 @@ On shutdown it first reports not ready and ends the event streams, and then lets
 has no response after half of the grace period is answered as unavailable, so that the sender retries.
 """
 
-from __future__ import annotations
-
 import asyncio
 import resource
 import socket

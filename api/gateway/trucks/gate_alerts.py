@@ -5,8 +5,6 @@ otherwise. There is one alert per lane, and a limited number of lanes per termin
 (`api.gateway.files.notices`) show the same alerts.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Any

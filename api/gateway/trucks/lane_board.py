@@ -18,8 +18,6 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
   receipt, and does nothing.
 """
 
-from __future__ import annotations
-
 import base64
 import time
 from collections.abc import Callable, Mapping

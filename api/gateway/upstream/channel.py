@@ -4,8 +4,6 @@
 `api.gateway.upstream.submit_streams` opens the streams and delivers the responses.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import deque

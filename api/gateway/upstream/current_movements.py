@@ -1,7 +1,5 @@
 """The look-up for lanes, whose cost does not depend on a truck's earlier trips."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from typing import Any

@@ -4,8 +4,6 @@ Final entries never change, so a cached page stays correct, although it may lack
 position share one request and one parse.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 The final size only grows: an older checkpoint that arrives late is ignored. This module uses no clock and no network.
 """
 
-from __future__ import annotations
-
 import asyncio
 import heapq
 from collections.abc import Callable

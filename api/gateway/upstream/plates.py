@@ -1,7 +1,5 @@
 """Finds the vehicles that a typed plate may mean."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from comity._api.gateway.upstream.pool import ValidatorPool

@@ -9,8 +9,6 @@ every second to detect a validator that is connected but unresponsive. It checks
 stores nothing. `api.gateway.upstream.submit_streams` submits statements.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterable, Sequence

@@ -7,8 +7,6 @@ Anything other than a proof, including a short time-out, gives None. `api.gatewa
 proof separately, with failover. This module does not choose the validator or cache proofs.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence

@@ -7,8 +7,6 @@ round trip within the authority, which concurrent reads share. It needs neither 
 A validator that does not answer is left out. What it alone had executed shows once another has caught up.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

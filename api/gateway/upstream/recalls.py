@@ -1,7 +1,5 @@
 """Reads what a recall's own notes say."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

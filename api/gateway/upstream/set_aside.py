@@ -3,8 +3,6 @@
 `api.gateway.server.response_notes` names them in the response, so no route has to remember to.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

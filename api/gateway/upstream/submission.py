@@ -3,8 +3,6 @@
 After a cancellation or time-out the statements may still be committed. Send the same bytes again to find out.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import suppress

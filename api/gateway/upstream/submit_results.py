@@ -1,7 +1,5 @@
 """The possible results of submitting a statement, independent of HTTP and protobuf."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from comity._api.proto import validator_pb2 as wire

@@ -8,8 +8,6 @@ Statements go to the best stream: ready first, then the leader, then in configur
 during a write are batched into the next message. The batching delay grows with the response time.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable, Coroutine, Iterator, Sequence

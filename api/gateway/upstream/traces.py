@@ -1,7 +1,5 @@
 """The gateway's tracing spans for a statement: the root span, and the time that the validators took to respond."""
 
-from __future__ import annotations
-
 import time
 from functools import partial
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 One movement's exit clears a declaration. A number need only have its country's form, and a legal basis begins in UTC.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.content_schemas import CONTENT
 from comity._contracts.declaration.history import v2, v3
 from comity._contracts.declaration.record import (

@@ -3,8 +3,6 @@
 Every reason is in words, and nobody signs for a declarant. The record does not name the statements with its content.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache
 

@@ -3,8 +3,6 @@
 Goods that crossed in breach of the rules do not keep their declaration from being invalidated or reopened.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 from comity._contracts.declaration.history import v4, v5

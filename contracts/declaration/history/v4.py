@@ -3,8 +3,6 @@
 It keeps one import for each number, so a cancelled one can leave the record.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache
 

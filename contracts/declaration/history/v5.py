@@ -4,8 +4,6 @@ It has no procedures, shared numbers, express refusals or retractions. It protec
 groups, and it lets notes fill a record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import cache

@@ -3,8 +3,6 @@
 It keeps the values of a shared import sealed only on the export that sealed them.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 from comity._contracts.declaration.contract import declaration

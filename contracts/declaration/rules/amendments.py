@@ -8,8 +8,6 @@ After release, a new version keeps the status. Until the partner decides on it, 
 trucks planned with the earlier version, up to the recognised mass.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, cast
 

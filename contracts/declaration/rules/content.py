@@ -1,7 +1,5 @@
 """The guards on a declaration's content. `contracts.declaration.content_rules` has the checks that signers share."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration.content_payloads import MAX_DOCUMENTS
 from comity._contracts.declaration.content_rules import Fault, consistency_fault, mass_fault
 from comity._contracts.declaration.mistyped_masses import content_mass_fault, import_mass_fault

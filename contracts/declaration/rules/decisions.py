@@ -18,8 +18,6 @@ Suppose that customs correct a cleared declaration, for example to goods that ne
 document that was required at the crossing, the declaration goes back from `cleared` to `released`.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, cast
 

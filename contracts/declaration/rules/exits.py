@@ -9,8 +9,6 @@ After goods have left, lawfully or not, the declaration can no longer be invalid
 delegated regulation (EU) 2015/2446.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.declaration import consignment

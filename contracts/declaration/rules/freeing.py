@@ -13,8 +13,6 @@ what its signer has reviewed, as `GET /v1/declarations/{ucr}/objections` shows i
 Freeing a truck only ends the doubt. It does not lift a refusal, or change a verdict of "no".
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from comity._contracts.declaration.objections import (

@@ -29,8 +29,6 @@ If a trip ends before the handover, an import that was assigned to it has no tru
 turns back stays refused.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import cast

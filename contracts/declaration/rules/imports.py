@@ -8,8 +8,6 @@ An import number leads to its export through the index `number/<country>/<number
 `shared_numbers` lets one import cover several exports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Lodging a declaration, naming its carrier and attaching sealed files. Neither of the last two makes a new version."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from comity._contracts.declaration.additions import MAX_RECORD_ATTACHMENTS

@@ -5,8 +5,6 @@ movements follow both, and goods are not cleared while their present content lac
 they crossed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from dataclasses import replace
 from typing import Protocol

@@ -14,8 +14,6 @@ already noted exactly the same, and not retracted it. Once a side has noted find
 officers can note more.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE, Notes, retraction_guard, sign_retraction

@@ -1,7 +1,5 @@
 """The correction of a national number by the side that gave it: of the export, its recognition or an import."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

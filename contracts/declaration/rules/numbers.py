@@ -5,8 +5,6 @@ declaration B is entered on declaration A by mistake, B cannot use it until `cor
 its date of issue, and in China also the direction of trade; an impossible number is rejected.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.record import ACCEPTED, CLEARED, RELEASED, UNDER_CONTROL, number_key
 from comity._contracts.kernel.identifiers import CnNumber, IdentifierError, KzNumber, parse_other_number
 from comity._contracts.kernel.machine import Context, refuses

@@ -1,7 +1,5 @@
 """The field `procedure` of an import. It is stored as a mark in the figures, which earlier verifiers can read."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.rules.imports import current_import
 from comity._contracts.kernel.machine import Context, refuses

@@ -17,8 +17,6 @@ partner may add its own national number.
 [Another table](docs/reference/verdicts.md#later-events) says what these mean for a truck that has crossed.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.record import (
     RECOGNISED,
     REFUSED,

@@ -23,8 +23,6 @@ list would free. So from then on, only an officer can assign trucks to a refusal
 no list.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import cast

@@ -4,8 +4,6 @@ The payload names the trader in `declarant`. The trader stays the declarant: it 
 with its own key. The log shows that the system signed, so the authority vouches for the trader's instruction.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.rules import sides
 from comity._contracts.kernel.machine import DECLARANT, OFFICER, SYSTEM, Context, refuses
 from comity._contracts.kernel.outcome import Outcome

@@ -29,8 +29,6 @@ field, edit the output of `comity envelope open --json`, and seal all private fi
 A correction discards a pending amendment, and says so in a note. The declarant can request the amendment again.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.field_forms import SEALED_GROUPS
 from comity._contracts.declaration.record import Content, Declaration, content_of, load_declaration

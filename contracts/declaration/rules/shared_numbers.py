@@ -14,8 +14,6 @@ Only `declare_import` can share a number. So recognise these exports without giv
 declared.
 """
 
-from __future__ import annotations
-
 from functools import wraps
 
 from comity._contracts.declaration.record import Declaration, load_declaration, number_key

@@ -1,7 +1,5 @@
 """The sides on which the sender of a statement about a declaration can be."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.machine import Context
 from comity._contracts.registry.succession import acts_for
 

@@ -1,7 +1,5 @@
 """Version 1 of `document`: goods lines have no limits of their own, and an inspection does not reach its movement."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.document.history import v2, v3

@@ -1,7 +1,5 @@
 """Version 2 of `document`: a certificate for goods cannot name its truck, and nobody acknowledges an overdraft."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.document.history import v3

@@ -1,7 +1,5 @@
 """Version 3 of `document`: a stopped document can be swapped, and one signer can fill a list of documents or notes."""
 
-from __future__ import annotations
-
 from comity._contracts.document.contract import DOCUMENT
 from comity._contracts.document.payloads import SCHEMAS
 from comity._contracts.document.rules import inspections, issuing, named_trucks, presenting

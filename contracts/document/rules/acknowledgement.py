@@ -3,8 +3,6 @@
 A suspension or withdrawal reaches the partner even if every truck that used the document has finished.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.document.recall import sides_to_tell

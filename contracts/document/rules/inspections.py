@@ -1,7 +1,5 @@
 """Inspection results. Each is of one load, and a result or a mass that differs opens a finding on its movement."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.document.payloads import CONFORMS

@@ -7,8 +7,6 @@ A document's state becomes `expired` within the hour after its last day, so that
 fall due in one second. No truck can use it during that hour.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from hashlib import sha256
 from typing import Any

@@ -3,8 +3,6 @@
 No other truck can then use it, and that truck uses no other certificate for those goods. A replacement keeps the truck.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import cast
 

@@ -1,7 +1,5 @@
 """Harmless notes make room for others, except each side's last `satisfactory` one, which may resolve its findings."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.kernel.harmless_notes import make_room

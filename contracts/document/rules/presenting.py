@@ -8,8 +8,6 @@ still replace the document, or issue one for these goods, because the partner mu
 record](docs/reference/terminals.md#room-in-a-record). One firm can present 64.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.declaration.record import load_declaration

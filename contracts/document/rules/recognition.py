@@ -1,7 +1,5 @@
 """The partner's decisions on a document: to recognise or refuse it, and to suspend or withdraw that recognition."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.document.rules.targets import reject

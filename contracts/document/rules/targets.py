@@ -1,7 +1,5 @@
 """What a statement names: the document's kind, and the declaration or movement that is to use it."""
 
-from __future__ import annotations
-
 from copy import copy
 from typing import NamedTuple
 

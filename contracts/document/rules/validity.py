@@ -1,7 +1,5 @@
 """The validity period of a document: whole days in the official time of the issuing country."""
 
-from __future__ import annotations
-
 import datetime
 from typing import NamedTuple
 

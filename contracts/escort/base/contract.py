@@ -1,7 +1,5 @@
 """The parts of the contract's definition that no version of `escort` changes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from comity._contracts.escort.incidents import INCIDENTS_3, Incident

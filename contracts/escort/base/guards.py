@@ -1,7 +1,5 @@
 """The conditions on a plan and on a report from the border that are the same in old and new versions."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from typing import Any, cast
 

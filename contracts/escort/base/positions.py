@@ -7,8 +7,6 @@ separate from the limit on clock skew, because a batch is signed long after its 
 officers and seals decide something, so they have no such window.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.base.guards import place_of
 from comity._contracts.escort.base.records import amend_extension
 from comity._contracts.escort.record import (

@@ -1,7 +1,5 @@
 """Creates a movement's record, and notes gates and controls in it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, cast
 

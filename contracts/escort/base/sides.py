@@ -1,7 +1,5 @@
 """Which roles, on which side of a movement, may send an event."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.record import INTACT
 from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, TRUCK, AllowedSender, Context
 

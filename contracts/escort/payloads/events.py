@@ -3,8 +3,6 @@
 Fields are checked in order, which decides the error that a sender gets. So a new field goes at the end of its payload.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """The limits, identifiers and nested maps from which the payloads of every `escort` version are made."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration.content_schemas import CONTAINER, INVOICE_VALUE, MASS
 from comity._contracts.declaration.payloads import PARTICIPANT
 from comity._contracts.kernel.identifiers import (

@@ -1,7 +1,5 @@
 """Gives each general event the fields of its special cases, under `Rules.general_events_suffice`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

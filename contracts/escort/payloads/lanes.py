@@ -1,7 +1,5 @@
 """Adds the fields for lanes and for the vehicle's own mass to the payloads."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

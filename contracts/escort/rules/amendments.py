@@ -15,8 +15,6 @@ and the time limit, and on the way back also the vehicle and how the goods are c
 - To swap two trucks, first report the incident `vehicle_changed` on one movement, which frees its vehicle.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any

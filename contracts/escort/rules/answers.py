@@ -1,7 +1,5 @@
 """Closes findings, and says what the record does when each kind is confirmed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 

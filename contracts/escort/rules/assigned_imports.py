@@ -3,8 +3,6 @@
 Its goods may go on another trip. News about the import would then be tied to the wrong one, and spare the right one.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration

@@ -14,8 +14,6 @@ The fields `passage.approved_by` and `stands_in_for` record approvals by
 [other systems](docs/reference/lanes.md#other-systems), or by an officer in their place.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from comity._contracts.escort.additions import ENTRIES_KEPT, Blockage, Call, Referral, StandIn

@@ -19,8 +19,6 @@ A truck can cross even if the register lacks its vehicle, or a container of [unu
 then says that the tare is not attested.
 """
 
-from __future__ import annotations
-
 from operator import attrgetter
 
 from comity._contracts.equipment.record import RegisterEntry, attested_entry

@@ -3,8 +3,6 @@
 A booking follows from the record alone, so one update covers every transition, undo and ruling.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration import consignment
 from comity._contracts.declaration.record import CLEARED, RELEASED, Declaration, declaration_key
 from comity._contracts.escort import record as states

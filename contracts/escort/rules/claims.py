@@ -3,8 +3,6 @@
 The claims follow from the record alone, so one update covers every transition, undo and ruling.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort import record as states
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, container_key, load_movement, seal_key, truck_key, vehicle_key

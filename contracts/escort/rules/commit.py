@@ -4,8 +4,6 @@ clients read, and has indexes, declarations and documents updated.
 Lists in a timeline are tuples that are replaced on every change, so `is` tells cheaply whether one has changed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._contracts.escort import record as states

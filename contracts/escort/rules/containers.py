@@ -14,8 +14,6 @@ In some yards, the truck is weighed without its containers, and a crane then put
 containers off before `weigh_out`, provided that their tares are known.
 """
 
-from __future__ import annotations
-
 from comity._contracts.equipment.record import attested_entry
 from comity._contracts.escort.additions import ATTESTED, RECORDED, STATED, ContainerTare
 from comity._contracts.escort.lane_steps import WEIGH_IN, WEIGH_OUT, is_near

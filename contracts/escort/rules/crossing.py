@@ -5,8 +5,6 @@ so each answer is on the present inputs. A finding or a pass may repeat only an 
 party of the movement reads those; its `detail` is for customs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from comity._contracts.declaration.recognised_content import recognised_content

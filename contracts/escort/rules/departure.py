@@ -1,7 +1,5 @@
 """The events from the plan to the border: planning, loading, sealing, starting and reaching the post."""
 
-from __future__ import annotations
-
 from comity._contracts.escort import record as states
 from comity._contracts.escort.base.guards import reports_for_truck
 from comity._contracts.escort.base.positions import is_implausible_fix, newest_position

@@ -24,8 +24,6 @@ sent it at the entry post, no movement would cover the road across the country. 
 that road. [Journeys](docs/reference/journeys.md) link the movement to the next ledger.
 """
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from comity._contracts.escort import record as states

@@ -24,8 +24,6 @@ the field `shares` says what is on board: give wheat's tariff code there as `hs`
 for wheat, and no more wheat can cross than was declared.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 Changing a draft writes nothing, so a guard can check the result before the statement is accepted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from typing import Any, NamedTuple, cast

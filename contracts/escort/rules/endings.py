@@ -1,7 +1,5 @@
 """How one side ends a movement early. `end` names the way in `result`; each also has an event of its own."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What the state keeps of a truck's earlier trips, so that every connector judges its next start alike."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._contracts.escort import record as states

@@ -4,8 +4,6 @@
 order of a row's guards is part of a released version. `definition` says how its guards, result checks and change run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Opens findings and records breaches. `answers` closes findings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from operator import attrgetter
 

@@ -3,8 +3,6 @@
 Goods that come back are matched with documents afresh, so a spare could take the place of one that counts against them.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.timeline import ABOARD, JOURNEY, Timeline
 from comity._contracts.official_documents.allocation import Allocation

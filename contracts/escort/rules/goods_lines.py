@@ -10,8 +10,6 @@ truck cannot start. Between the start and the border, such an amendment is itsel
 trip that exceeds the limit all the same can finish, and a joint ruling can record any load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import cast
 

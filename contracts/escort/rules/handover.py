@@ -19,8 +19,6 @@ A gate's clock may be slow, so that its late acceptance seems to precede the off
 handover before the offer, or before the departure side's last reading.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from comity._contracts.escort import record as states

@@ -33,8 +33,6 @@ itself when a lane of that side reads the value exactly. An officer can also ans
 misreading does not stop the truck again at that lane.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -12,8 +12,6 @@ finding, whether or not it was required. So does one whose `mass_g`, the mass of
 from the record.
 """
 
-from __future__ import annotations
-
 from typing import cast
 
 from comity._contracts.escort.base.records import record_control

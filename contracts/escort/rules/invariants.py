@@ -20,8 +20,6 @@ Six rules apply to every trip, even if it is stopped, ends early or is sent home
 6. **Only a joint ruling lowers what has crossed**, or shifts it between declarations or their goods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.declaration import consignment

@@ -5,8 +5,6 @@ declaration if they name no goods. The row `documents/items/<ucr>` has how much 
 code, so that naming cannot let goods cross without their documents.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 

@@ -4,8 +4,6 @@ A record holds them as plain text, because the canonical encoder accepts no subc
 to that text, and are converted where a step is created.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum, auto
 
 

@@ -21,8 +21,6 @@ many closed seals as the plan's `seal_count` says. If the plan has none, the lan
 other number opens the finding `seal_count`, which the next `seal` closes.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort import record as states
 from comity._contracts.escort.additions import ENTRIES_KEPT, Assistance, Clearance
 from comity._contracts.escort.base.guards import may_act_on_route

@@ -3,8 +3,6 @@
 A closed movement opens no finding, and a yard can write no note. So the contract writes a pending one in its name.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.escort import record as states

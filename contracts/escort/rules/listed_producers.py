@@ -10,8 +10,6 @@ If such a declaration is amended after the plan, an officer must also sign the o
 lane has already opened. An amendment after the offer stops no truck, so the side that approves it must check the list.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.record import Movement

@@ -14,8 +14,6 @@ An identical second removal is rejected, because it is probably a repeat. If it 
 present count of `removals` into `removals_before`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import nullcontext
 

@@ -5,8 +5,6 @@ gain or a loss, and a loss stays in the account as a removal with the fate `lost
 restated: before the start, by the first weighing of an estimate, and when declarations are added or a ruling says so.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

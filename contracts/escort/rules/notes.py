@@ -11,8 +11,6 @@ wrote it can do that, and a lane can settle its own. There are two exceptions:
   result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import cast
 

@@ -4,8 +4,6 @@ A certificate shows no other trip, and only the documents that its own truck use
 the latest objection itself, where no holder can strip it. The verdict reads refusals from the export's record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.declaration import objections

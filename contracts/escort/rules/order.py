@@ -4,8 +4,6 @@ Goods that have crossed come before a truck that started after that crossing and
 dates the crossing, they also come before such a truck that has crossed since.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import cast

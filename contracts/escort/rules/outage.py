@@ -24,8 +24,6 @@ already recorded, both sides get the finding, and only a joint ruling gives cust
 the lane's earlier statement had neither allowed it to open nor passed custody.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort import record as states
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS

@@ -10,8 +10,6 @@ Only a joint ruling with `lift_breaches` removes such a breach, even if the hold
 findings answered. After a suspension, the goods must first be recognised again.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.holds import unruled_handover, was_held_at
 from comity._contracts.escort.rules.draft import MovementDraft, Violation

@@ -14,8 +14,6 @@ If a weighing also states the vehicle's empty mass, or *tare*, the ledger uses t
 (`empty_tolerance_g`) of the one on record.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration import consignment
 from comity._contracts.declaration.quantities import item_quantities, to_millionths
 from comity._contracts.escort.account import apportion

@@ -1,7 +1,5 @@
 """What `declaration` 4, the crossing pass and the gateway ask about movements, under `Rules.one_crossing_rule`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from itertools import accumulate
 

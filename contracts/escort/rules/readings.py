@@ -34,8 +34,6 @@ dispute at the handover, the receiving gate must then accept the truck again.
   refers to a line of that list. The parcels' own declarations stay in the national systems.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.quantities import from_millionths, to_millionths
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.finding_kinds import FindingKind

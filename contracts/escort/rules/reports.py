@@ -4,8 +4,6 @@ Under `Rules.only_holder_changes_facts`, what the side without the vehicle repor
 Each difference becomes a finding for the side with custody, so the record follows it only if that side confirms it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._contracts.declaration.note_retraction import sign_retraction

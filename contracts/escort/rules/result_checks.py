@@ -1,7 +1,5 @@
 """The guards that examine what a statement would make of the movement, before it is committed (see `definition`)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 

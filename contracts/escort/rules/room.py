@@ -14,8 +14,6 @@ loses it. If every entry counts, customs lose theirs first. If a finding or an i
 best `not_shown`, although the log still has it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Hashable, Sequence
 from enum import IntEnum

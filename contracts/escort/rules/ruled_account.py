@@ -4,8 +4,6 @@
 part of it. Their difference from the record is a gain or a loss, like that of a confirmed weighing.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable, Sequence
 from dataclasses import replace

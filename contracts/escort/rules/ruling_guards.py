@@ -1,7 +1,5 @@
 """The conditions that a joint ruling must meet: it must be possible, current, and consistent in itself."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from itertools import pairwise

@@ -48,8 +48,6 @@ and lets no further truck cross. It stays at the top of both work queues until e
 replaced.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import cast
 

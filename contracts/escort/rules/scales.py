@@ -13,8 +13,6 @@ A scale that is outvoted 3 times in a week (`outvoted_scale_limit`) appears in t
 `second_scale` turns outvoting off.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.base.guards import may_act_on_route
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.rules.answers import close_findings

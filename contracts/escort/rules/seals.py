@@ -1,7 +1,5 @@
 """Puts seals in force and ends them. A seal never leaves the record."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._contracts.escort import record as states

@@ -11,8 +11,6 @@ and still have goods of that export. For example:
 3. A's return is undone. A stays in the row, because B may have its goods. Without a successor it would leave.
 """
 
-from __future__ import annotations
-
 from comity._contracts.declaration.given_up_trips import given_up_trips, store_given_up_trips
 from comity._contracts.declaration.import_decisions import Concern, decisions_on, possibly_refuses, trip_tag
 from comity._contracts.declaration.objections import take_over_objections

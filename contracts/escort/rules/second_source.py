@@ -33,8 +33,6 @@ In this table, a value *follows* if the record takes it over from the reading. T
 officer may have to send first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._contracts.declaration.quantities import to_millionths

@@ -37,8 +37,6 @@ If a truck with undeclared goods loses part of its load, a scale cannot tell whi
 Undeclared goods that were lost still use up no document.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace

@@ -7,8 +7,6 @@ A corrected mass leaves no trace in the account, so the row `shortages/<mrn>` ke
 refuse a movement with a new field.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -3,8 +3,6 @@
 These rules apply under `Rules.late_readings_keep_their_time`.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import is_weighed
 from comity._contracts.escort.rules.quantities import differs_from

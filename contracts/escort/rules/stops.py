@@ -13,8 +13,6 @@ its history shows `own_hold_lifted`. `end` and a joint ruling end all stops.
 therefore ask for the answers first.
 """
 
-from __future__ import annotations
-
 from itertools import takewhile
 
 from comity._contracts.escort import incidents

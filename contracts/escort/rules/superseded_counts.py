@@ -3,8 +3,6 @@
 The count follows each weighing of the receiving side, and a loss leaves no entry in the account.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.rules.draft import MovementDraft, Terms
 from comity._contracts.escort.rules.quantities import divide
 from comity._contracts.escort.timeline import ABOARD, DELIVERED, GRAMS, MISSING, TAKEN_OFF, Lot, Measure, Removal

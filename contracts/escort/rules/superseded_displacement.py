@@ -7,8 +7,6 @@ the rule for crossing.
 Only version 5 runs this. It is replaced by `Rules.ruling_displaces_nobody`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import cast
 

@@ -3,8 +3,6 @@
 It is replaced by `Rules.ruling_displaces_nobody`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from comity._contracts.declaration.record import Declaration

@@ -1,7 +1,5 @@
 """The guards of version 5 on the masses in a ruling. They are replaced by `Rules.ruling_states_account`."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.rules.draft import MovementDraft, Terms

@@ -1,7 +1,5 @@
 """Rules that only version 4 runs. Each section names the flag that replaces it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from comity._contracts.escort.finding_kinds import FindingKind

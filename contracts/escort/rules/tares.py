@@ -4,8 +4,6 @@ Under `Rules.weighing_has_own_tare`, a tare that differs by no more than fuel do
 one on record stays. A greater difference is a finding, and its weighing is compared once that is answered.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from comity._contracts.escort.dismissals import ATTESTED_TARE

@@ -1,7 +1,5 @@
 """Keeps a terminal to its steps, and a yard from overruling customs, under `Rules.terminals_keep_to_steps`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import cache
 

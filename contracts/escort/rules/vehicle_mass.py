@@ -34,8 +34,6 @@ A truck must not refuel between its two weighings at a yard, because that fuel w
 A truck that leaves a container of [unknown tare](#containers) at the destination needs an officer at `weigh_out`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from comity._contracts.escort.additions import ENTRIES_KEPT, VehicleChange

@@ -16,8 +16,6 @@ After the answer `misread`, the record stays as it was. If the mass was misread,
 only the tare was misread, the weighing is used with the tare on record.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort import record as states
 from comity._contracts.escort.finding_kinds import FINDING_ROWS, FindingKind
 from comity._contracts.escort.rules.crossing import obstacles

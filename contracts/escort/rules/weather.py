@@ -12,8 +12,6 @@ If snow lay on the truck at the sealing and then melts, the truck is lighter tha
 There is no allowance at a weigh-in, for the net mass at unloading, or at a lane that is offline.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.additions import ENTRIES_KEPT, WeatherGain
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.quantities import agrees

@@ -20,8 +20,6 @@ replace a declaration in these cases:
   goods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -31,8 +31,6 @@ again. **It replaces nothing of customs, and outvotes nobody:**
 - A yard's correction closes no finding, not even that of its own overload. An officer answers it.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.base.guards import may_act_on_route, place_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.lane_steps import LANE_STEPS, WEIGH_OUT_WITHIN_MS, is_done

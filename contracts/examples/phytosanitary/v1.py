@@ -12,8 +12,6 @@ through the systems and officers of their customs authority.
 This contract is an example: a network has it only if its genesis record names it.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Any

@@ -13,8 +13,6 @@ the exporting side can restore what it withdrew or replaced. The importing side 
 To catch typing errors, a certificate is valid for at most a year, and for no more goods than were declared.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, fields, replace

@@ -3,8 +3,6 @@
 They have the same rules. Version 2 enables parameters (see `since`) that earlier releases do not know.
 """
 
-from __future__ import annotations
-
 from comity._contracts.governance.history import v3, v4
 from comity._contracts.governance.payloads import CHANGE, propose_schema
 from comity._contracts.governance.rules import proposals

@@ -1,7 +1,5 @@
 """Version 3 of `governance`: no notes or kinds of document, and statements are not bound to one ledger."""
 
-from __future__ import annotations
-
 from comity._contracts.governance.history import v4
 from comity._contracts.governance.payloads import CHANGE_3, SCHEMAS, propose_schema
 from comity._contracts.governance.rules import proposals

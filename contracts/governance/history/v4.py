@@ -1,7 +1,5 @@
 """Version 4 of `governance`: the corridor is no parameter."""
 
-from __future__ import annotations
-
 from comity._contracts.governance.contract import GOVERNANCE
 from comity._contracts.governance.payloads import CHANGE_4, SCHEMAS, propose_schema
 from comity._contracts.governance.rules import proposals

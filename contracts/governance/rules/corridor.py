@@ -4,8 +4,6 @@ When a change of `corridor` (`contracts.kernel.corridor`) takes effect, it also 
 can change those on their own any more.
 """
 
-from __future__ import annotations
-
 from comity._contracts.governance.changes import contradiction, countries, fields_of, parameter_value, topic_of
 from comity._contracts.governance.record import pending_key
 from comity._contracts.governance.rules.proposals import proposed_changes

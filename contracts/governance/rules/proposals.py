@@ -1,7 +1,5 @@
 """The side, guards and effects of a proposal: making, approving, rejecting and withdrawing it."""
 
-from __future__ import annotations
-
 from bisect import insort
 from dataclasses import replace
 from typing import cast

@@ -1,7 +1,5 @@
 """Assesses a crossing certificate."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from comity._contracts.corridors.in_force import corridor_of

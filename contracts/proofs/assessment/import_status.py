@@ -1,7 +1,5 @@
 """Sums up an export's import declarations for a certificate's reader. `api/verify/imports.js` does the same."""
 
-from __future__ import annotations
-
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import CANCELLED, DECLARED, RELEASED, ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_lot

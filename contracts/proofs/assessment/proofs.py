@@ -1,7 +1,5 @@
 """Assesses the files that prove less than a certificate: one statement, one record, a pass, or evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 

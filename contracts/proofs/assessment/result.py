@@ -1,7 +1,5 @@
 """The types of an assessment. They import no contract, so that a single proof is verified quickly."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum

@@ -35,8 +35,6 @@ source then proves the present hash of each record in the file.
 - In Python, pass the result of `comity.verify.open_source` in `Context.sources`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache

@@ -3,8 +3,6 @@
 No signature is checked. A verifier has done that before, and a gateway compares the tree with its own log instead.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from comity._contracts.escort.record import movement_key

@@ -27,8 +27,6 @@ A journey file cannot show what happened between two legs, such as whether custo
 show that a declaration outside it cites the same goods: only the next ledger's gateways see that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

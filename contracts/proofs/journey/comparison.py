@@ -42,8 +42,6 @@ The other kinds do not affect the verdict. They report a transshipment (`vehicle
 (`quantity_not_compared`, `packages_not_compared`).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The kinds of gaps and differences between legs. The table of the assessment says how much each one matters."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from typing import Any, NamedTuple
 

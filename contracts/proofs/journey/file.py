@@ -5,8 +5,6 @@
 The file is not signed and adds no claim: what links two legs is the citation in the later one's proven declaration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._ledger.cbor import decode, encode

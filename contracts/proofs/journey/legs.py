@@ -4,8 +4,6 @@ A verifier has these records from a certificate, and a gateway from its validato
 maker of a certificate can leave some out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256

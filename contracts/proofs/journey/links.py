@@ -13,8 +13,6 @@ has the very certificate that this declaration cites, the leg gets one of these 
 - `maybe_older` otherwise, which counts as not shown. Add the cited file, or fetch a new certificate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The keys of the index. Each begins with the letter of its table, and sorts in the order in which it is read."""
 
-from __future__ import annotations
-
 import marshal
 from collections.abc import Iterator
 from typing import Any

@@ -10,8 +10,6 @@ Sums and dwell times are tried again when the record changes. After an upgrade o
 is built anew.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 

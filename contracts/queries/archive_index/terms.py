@@ -1,7 +1,5 @@
 """Keeps the records that each identifier or name belongs to, in the order of a validator's lookup."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from comity._contracts.queries import search

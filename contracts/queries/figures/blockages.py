@@ -10,8 +10,6 @@ A stop counts on the day on which the lane is free again, whether or not the tru
 never identifies has no record, so its stop is not counted.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from statistics import median_high

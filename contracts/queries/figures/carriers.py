@@ -11,8 +11,6 @@ is a carrier whose loads gain that much. With too few carriers or trips, it is s
 mean loss yourself then, because the only carrier of some goods may still be a thief.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import groupby

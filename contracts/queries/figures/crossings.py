@@ -14,8 +14,6 @@
   their carrier if they have no plate. A vehicle that left without a movement on this ledger is still listed.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise

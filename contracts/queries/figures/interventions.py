@@ -26,8 +26,6 @@ Each cause is listed under the lane, or other sender, that reported it. So are
 `poor_seal` and `poor_mass`. They show a dirty camera before it stops many trucks.
 """
 
-from __future__ import annotations
-
 from comity._contracts.escort.additions import IN_SHARE
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement

@@ -7,8 +7,6 @@ which it [missed or misread a value](docs/reference/readings.md#poor-readings). 
 scale compares](#scales) with the others at the period's end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

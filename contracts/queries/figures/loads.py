@@ -1,7 +1,5 @@
 """What one movement has done with the goods of each declaration."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

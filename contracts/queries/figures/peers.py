@@ -1,7 +1,5 @@
 """What is usual among carriers. Each has one vote, so that a large one cannot set the norm."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 

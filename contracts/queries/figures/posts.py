@@ -9,8 +9,6 @@ Records that belong to no post are listed at every post. These are official docu
 no truck yet or have all come back, and a gate's alerts that have neither a post nor a movement.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.escort.account import account_of

@@ -16,8 +16,6 @@ With fewer than three carriers, one thief could make a good scale look wrong. On
 and only by how far they read above or below all three other weighings of the loaded truck.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple

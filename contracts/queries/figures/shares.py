@@ -1,7 +1,5 @@
 """Bounds what one record may add to a total, in a validator's lists, an archive's index and the tables alike."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from comity._contracts.kernel.identifiers import MAX_MASS_G

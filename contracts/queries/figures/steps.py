@@ -17,8 +17,6 @@ A [joint ruling](docs/reference/corrections.md#joint-rulings) on a truck that wa
   `handed_over_ms`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from comity._contracts.escort.timeline import DEPARTING, Ruling, Step, Timeline

@@ -16,8 +16,6 @@ A record adds amounts to groups. A group is a tuple of texts, whose first names 
     trade       post (empty for all), flow, month, heading, home, partner `TradeSums`
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -23,8 +23,6 @@
   unshipped goods will need is shown apart.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections import Counter
 from collections.abc import Mapping

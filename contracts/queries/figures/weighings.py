@@ -22,8 +22,6 @@ The comparison cannot tell theft from spillage. It also misses these:
 - an exit scale that reads 0.3 % high, where all loads dry out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What has really been written off official documents, as the contracts recorded it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

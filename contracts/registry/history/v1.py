@@ -1,7 +1,5 @@
 """Version 1 of `registry`: an authority's own registrar can replace its key without governance."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version
 from comity._contracts.registry.history.v2 import MAY_ROTATE, REGISTRY_2
 

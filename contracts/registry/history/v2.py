@@ -3,8 +3,6 @@
 It accepts a non-canonical key encoding with a different thumbprint, so a revoked key can be enrolled again.
 """
 
-from __future__ import annotations
-
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, without
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome

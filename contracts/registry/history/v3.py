@@ -1,7 +1,5 @@
 """Version 3 of `registry`: no agencies, parties without keys, struck legal bases or notes. Officers suspend no key."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, with_field, without
 from comity._contracts.kernel.machine import ORIGINAL_ROLES, REGISTRAR
 from comity._contracts.kernel.schema import choice, list_of

@@ -1,7 +1,5 @@
 """Version 4 of `registry`: a terminal has no steps."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, without
 from comity._contracts.registry.contract import REGISTRY
 from comity._contracts.registry.payloads import SCHEMAS

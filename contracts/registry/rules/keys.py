@@ -12,8 +12,6 @@ lost or a person has left. Keys are restored one at a time: `resume` for a suspe
 revocation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import cast

@@ -5,8 +5,6 @@ It is also the subject of what an authority declares for itself: its envelope ke
 that its terminals need steps.
 """
 
-from __future__ import annotations
-
 from typing import cast
 
 from comity._contracts.kernel.machine import REGISTRAR, Context, refuses

@@ -9,8 +9,6 @@ document. A successor amends and withdraws the participant's open declarations w
 (`contracts.registry.succession`). Naming one changes no keys.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import cast
 

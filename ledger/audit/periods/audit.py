@@ -33,8 +33,6 @@ run.
 stays valid for later releases of Comity, and the joined report names the release that checked each period.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Makes the states of an archive, and those of its segments, by executing the blocks since the state before."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Like a saved audit, the file vouches for its entries, and must be kept as safely
 no state and is valid for any later release; the joined report names the program that checked each period.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import astuple, dataclass
 from pathlib import Path

@@ -7,8 +7,6 @@ Nothing in the folder is trusted: a state is used only if it hashes to the root 
 streamed, so memory does not grow with the state.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import deque
 from collections.abc import Iterable, Iterator

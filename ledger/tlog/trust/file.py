@@ -14,8 +14,6 @@ Older proofs stay valid when validators are [replaced](docs/reference/security.m
 proof of an old statement, it has the signatures and times of a recent checkpoint.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace

@@ -5,8 +5,6 @@ former cosigners cannot confirm the change either: they sign checkpoints, which 
 lost. So the verifier confirms it, with a fingerprint from its own authority.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Protocol
 

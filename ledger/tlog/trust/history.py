@@ -9,8 +9,6 @@ Promises: a history has one canonical text. Every retired set of voters has exac
 Does not: say whether a newer history exists.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

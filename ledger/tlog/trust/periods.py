@@ -6,8 +6,6 @@ keys may vouch for older entries.
 Does not: prove that an older checkpoint is a prefix of its pin. That takes tiles (`ledger.archive.trust`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache

@@ -5,8 +5,6 @@ distrusts it. It may have to sign that very change. Its signature therefore neit
 a key that is not retired must confirm the change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from comity._ledger.algorithms import EDDSA, PublicKey

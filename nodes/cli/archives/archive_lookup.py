@@ -4,8 +4,6 @@ It returns results only after it has verified the entries against the checkpoint
 results equal those that a gateway gives an auditor at the same log size.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager

@@ -1,7 +1,5 @@
 """Words what needs attention, for the text report and the HTML page of an audit."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

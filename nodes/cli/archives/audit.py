@@ -3,8 +3,6 @@
 The checks themselves are in `ledger.audit`. The light install is enough.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Writes the files of `comity audit`. A failure goes to `unwritten`, so that the verdict is still printed."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING

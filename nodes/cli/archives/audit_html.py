@@ -5,8 +5,6 @@ forbids scripts and requests. The same report always gives the same bytes. Progr
 which has the complete report.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import islice

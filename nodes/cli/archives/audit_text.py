@@ -1,7 +1,5 @@
 """Prints the report of `comity audit` on a terminal."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ The answer is computed from the entries, after they have been verified against t
 used, because nothing has verified them.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

@@ -16,8 +16,6 @@ With `--json`, the line about the covered period goes to standard error, so that
 audit's JSON has the same facts in `coverage`.
 """
 
-from __future__ import annotations
-
 import calendar
 import datetime
 import time

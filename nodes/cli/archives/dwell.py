@@ -1,7 +1,5 @@
 """The command `comity dwell`: computes dwell and queue times from an archive, with the same results as a gateway."""
 
-from __future__ import annotations
-
 import datetime
 from contextlib import closing
 from pathlib import Path

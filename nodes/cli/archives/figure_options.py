@@ -1,7 +1,5 @@
 """The options and formats that `comity dwell`, `comity trade` and `comity traffic` share."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Callable, Iterable
 from pathlib import Path

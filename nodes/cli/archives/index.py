@@ -19,8 +19,6 @@ now holds another ledger, and builds a new index.
 If the archive needs a newer release of Comity, these commands and the exports say "Not verified", with exit status 3.
 """
 
-from __future__ import annotations
-
 import hmac
 import os
 import secrets

@@ -3,8 +3,6 @@
 It is a file of its own beside the index, because it must outlast every rebuild. Later releases read it too.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Tells an archive that is too new for this program from one that is invalid."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

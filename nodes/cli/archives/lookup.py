@@ -3,8 +3,6 @@
 It queries a gateway, which returns only what the participant may see, or reads an archive, which has everything.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 from collections.abc import Iterator

@@ -14,8 +14,6 @@ also verifies the next 1,024 old bundles of 256 entries, and fetches damaged one
 `archive.recheck` records the progress.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 import time

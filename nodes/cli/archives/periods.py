@@ -1,7 +1,5 @@
 """The part of `comity audit` that checks one period, or joins saved ones: its options, and the words of its report."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """A record's statements from an indexed archive, in the form in which a gateway lists them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

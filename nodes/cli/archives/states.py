@@ -1,7 +1,5 @@
 """The commands `comity state`: export and verify the states from which `comity audit --from` begins."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Writes the tables of an archive, for `comity export` and `comity audit`."""
 
-from __future__ import annotations
-
 import datetime
 import hashlib
 import importlib.util

@@ -4,8 +4,6 @@ The totals equal those that a gateway returns at the same log size. Signatures o
 audit`, not here.
 """
 
-from __future__ import annotations
-
 import calendar
 import datetime
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 One file configures a bridge. The protocols and rules are in `api.bridge`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -3,8 +3,6 @@
 They send no statement, and only `try_commands` opens the barrier.
 """
 
-from __future__ import annotations
-
 import asyncio
 import fcntl
 import tempfile

@@ -3,8 +3,6 @@
 With `--dry-run`, nothing is signed, sent or opened.
 """
 
-from __future__ import annotations
-
 import asyncio
 import fcntl
 import time

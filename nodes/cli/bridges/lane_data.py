@@ -1,7 +1,5 @@
 """Opens a lane's data folder for the commands that run on its machine."""
 
-from __future__ import annotations
-
 import getpass
 import os
 from collections.abc import Iterator

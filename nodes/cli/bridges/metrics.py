@@ -1,7 +1,5 @@
 """The option `--metrics`, by which a gateway and Prometheus see that a bridge runs, and in which release."""
 
-from __future__ import annotations
-
 import click
 
 

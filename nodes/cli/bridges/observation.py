@@ -1,7 +1,5 @@
 """Runs `comity bridge observe` and `replay`, and listens for `comity bridge check`."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import os

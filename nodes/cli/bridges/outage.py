@@ -1,7 +1,5 @@
 """The commands with which a post controls its lanes without a network. They work on the lanes' data folders."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Writes synthetic recordings of a fleet's messages, and plays recordings to a broker."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The checks of `comity connect check`. They send and take no message, and create nothing."""
 
-from __future__ import annotations
-
 import os
 import sqlite3
 import ssl

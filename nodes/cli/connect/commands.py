@@ -1,7 +1,5 @@
 """The commands `comity connect`: run, check, watch, replay and reconcile a connector."""
 
-from __future__ import annotations
-
 import base64
 import json
 import logging

@@ -4,8 +4,6 @@ An option overrides the environment, which overrides the context. A context neve
 complete without it: such a line may be for another ledger, or for offline work.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress

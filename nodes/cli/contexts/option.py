@@ -1,7 +1,5 @@
 """The option `--context`, which supplies the connection options that a command line leaves out."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The option `--tables` of the commands that read or write national formats."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

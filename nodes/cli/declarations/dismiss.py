@@ -1,7 +1,5 @@
 """`comity dismiss`: ends all open work of a suspended declarant, with one ordinary statement for each decision."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """`comity export --format <national format>`: writes a country's draft declaration, from a gateway or an archive."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping, Sequence

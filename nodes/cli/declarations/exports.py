@@ -3,8 +3,6 @@
 Signatures and execution of statements are checked by `comity audit`, not here.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 from collections.abc import Mapping, Sequence

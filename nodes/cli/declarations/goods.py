@@ -1,7 +1,5 @@
 """The commands `comity goods`: write and read the goods list of a declaration too large for one statement, offline."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from pathlib import Path

@@ -2,8 +2,6 @@
 offline.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from dataclasses import replace

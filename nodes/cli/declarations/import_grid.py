@@ -1,7 +1,5 @@
 """Prints a sheet of an import report as a grid, with the keys of its layout."""
 
-from __future__ import annotations
-
 import shlex
 import textwrap
 from collections.abc import Iterator

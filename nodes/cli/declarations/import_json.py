@@ -3,8 +3,6 @@
 A report can have 60,000 entries. With `indent`, `json.dumps` uses its slow encoder and keeps every token in memory.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """The mappings of `comity import`: drafts one for a spreadsheet, and keeps a folder of saved answers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What `comity import --submit` asks of a gateway, and sends to it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Prints the report of `comity import` for people."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """One run of `comity import`: reads the files, seals and signs those that are ready, writes and submits them."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping

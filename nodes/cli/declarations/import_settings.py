@@ -3,8 +3,6 @@
 Nothing is signed or sent because of them alone. Those that sign apply only to `--submit` without a URL.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from pathlib import Path

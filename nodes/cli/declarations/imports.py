@@ -5,8 +5,6 @@ It works offline; only `--submit` needs a gateway. WCO XML needs only the light 
 Only a payload that is ready is signed. Prices and personal details are never signed readably without `--open`.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Callable

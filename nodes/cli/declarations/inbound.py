@@ -1,7 +1,5 @@
 """The commands `comity inbound`: the importing side records its own procedure, and compares it with the export."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

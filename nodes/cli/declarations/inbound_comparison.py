@@ -1,7 +1,5 @@
 """The command `comity inbound compare`. The gateway compares, unless the user brings an envelope key."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from decimal import Decimal

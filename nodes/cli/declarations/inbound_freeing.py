@@ -1,7 +1,5 @@
 """The command `comity inbound free`: the importing side frees the trucks of an export after an objection."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping
 from typing import Any

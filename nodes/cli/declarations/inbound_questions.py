@@ -1,7 +1,5 @@
 """Words the open questions about an export's imports for `comity inbound`, and turns the answers into statements."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 

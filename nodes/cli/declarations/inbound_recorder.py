@@ -1,7 +1,5 @@
 """Reads the files of `comity inbound`, finds their export on the ledger, and signs and sends the planned statements."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

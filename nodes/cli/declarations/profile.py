@@ -1,7 +1,5 @@
 """The command `comity profile`: makes an importer's profile from one of its declarations."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The commands `comity attachment` and `comity telemetry`: transfer attachments, and create and verify GPS tracks."""
 
-from __future__ import annotations
-
 import json
 import time
 from dataclasses import asdict

@@ -1,7 +1,5 @@
 """The command `comity document`: attach, list and download the sealed documents of a declaration."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import time

@@ -4,8 +4,6 @@ Every opened or disclosed field is verified against what the declarant signed. O
 offline, with the light install.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

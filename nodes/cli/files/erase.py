@@ -27,8 +27,6 @@ After an erasure:
   refused earlier, and is never stored.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import time

@@ -3,8 +3,6 @@
 A legal hold applies to one gateway, or to all that share its storage.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import time

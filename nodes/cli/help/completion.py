@@ -1,7 +1,5 @@
 """The command `comity completion`."""
 
-from __future__ import annotations
-
 import click
 from click.shell_completion import BashComplete, FishComplete, ZshComplete
 

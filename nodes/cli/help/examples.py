@@ -1,7 +1,5 @@
 """The examples that end the help of the commands under "Start here". Most rely on the current context."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 import click

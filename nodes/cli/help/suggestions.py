@@ -1,7 +1,5 @@
 """Suggests commands from the whole tree for a name that is misspelt, misplaced, or another word for the same thing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from difflib import SequenceMatcher

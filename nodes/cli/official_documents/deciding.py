@@ -1,7 +1,5 @@
 """The commands that decide on an official document, or add one to a declaration or movement."""
 
-from __future__ import annotations
-
 import click
 
 from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr

@@ -1,7 +1,5 @@
 """The command `comity document`: official documents, and the sealed files of a declaration."""
 
-from __future__ import annotations
-
 from comity._nodes.cli.files.documents import document
 from comity._nodes.cli.official_documents import deciding, issuing, reading
 from comity._nodes.cli.questions.history import history_command

@@ -1,7 +1,5 @@
 """The commands of an issuing body: `comity document issue`, `import` and `renew`."""
 
-from __future__ import annotations
-
 import datetime
 import json
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The commands that show official documents, and what a declaration or a truck still needs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from decimal import Decimal

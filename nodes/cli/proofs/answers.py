@@ -1,7 +1,5 @@
 """Prints the answers of an assessment on a terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

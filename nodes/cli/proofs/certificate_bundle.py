@@ -1,7 +1,5 @@
 """Verifies each file in a gateway's ZIP file of crossing certificates, without unpacking it."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator
 from pathlib import Path

@@ -4,8 +4,6 @@ A certificate is written or printed only if it is valid under the given policy f
 later.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import TYPE_CHECKING

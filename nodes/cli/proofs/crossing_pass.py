@@ -1,7 +1,5 @@
 """The commands `comity pass`: fetch a crossing pass, show it as a QR code, verify it at a gate without a network."""
 
-from __future__ import annotations
-
 import json
 import time
 from io import BytesIO

@@ -3,8 +3,6 @@
 `make` and `join` write a bundle only if it is valid under the given policy files.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """The commands `comity journey`: join crossing certificates into one journey file, and print it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

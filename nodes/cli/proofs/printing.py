@@ -1,7 +1,5 @@
 """The options that `comity crossing pdf` and `comity journey pdf` share."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The command `comity status-proof`: fetches a proof of a record's current state or absence, for use offline."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

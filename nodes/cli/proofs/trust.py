@@ -1,7 +1,5 @@
 """The commands `comity trust`: create, update, show and compare trust files. The light install is enough."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

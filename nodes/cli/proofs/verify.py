@@ -3,8 +3,6 @@
 The light install is enough.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The command `history`, for a record of any contract, through a gateway or from an archive."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The command `show`, and a gateway's view of a record of any contract."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager

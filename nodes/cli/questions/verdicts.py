@@ -1,7 +1,5 @@
 """Fetches the verdicts of the movements that `show` and `list` print."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._nodes.cli.record_text import View

@@ -1,7 +1,5 @@
 """The commands `comity governance define-document` and `require-documents`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Withholds a registrar's signature from a contract version that would stop the border, or that needs others."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import click

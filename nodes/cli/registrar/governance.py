@@ -25,8 +25,6 @@ basis and validators. [The contract `governance`](docs/reference/contract-govern
 - An unanswered proposal lapses after [`proposal_lapse_s`](docs/reference/contracts.md#parameters).
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Leads registrars through the second step of retiring a key: the membership change that distrusts it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any

@@ -5,8 +5,6 @@ validators have not signed a key history yet, the proposing statement and every 
 with the old policy file. A newer decision that the gateway hides cannot be detected.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

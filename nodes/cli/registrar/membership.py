@@ -20,8 +20,6 @@ The membership also lists the keys that may sign a change of it. At first, these
 authority has up to four, and any one of them is enough. `--trust` and `--distrust` change that list.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from dataclasses import replace

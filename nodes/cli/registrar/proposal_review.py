@@ -5,8 +5,6 @@ proposer's key comes from the gateway, unless the registrar supplies it (`--sign
 trusted.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

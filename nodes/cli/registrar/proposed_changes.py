@@ -4,8 +4,6 @@ Each change names the value that it replaces, as the gateway currently reports i
 that value is wrong.
 """
 
-from __future__ import annotations
-
 from itertools import zip_longest
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The command `comity governance require-binding`: proposes to forbid unbound statements and tokens, role by role."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

@@ -24,8 +24,6 @@ backup leaves out the queue of files to fetch from the other side, the list of w
   or give it up as the doctor advises.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import time

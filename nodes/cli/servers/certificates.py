@@ -5,8 +5,6 @@ governance propose --ca`); node certificates need no approval. Nothing is overwr
 files.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 from pathlib import Path

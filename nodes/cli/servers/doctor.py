@@ -1,7 +1,5 @@
 """The command `comity doctor`."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The commands `comity install`: show and remove the differences between a post and the file that describes it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The command `comity gateway move-in`, and the report that it shares with a restore of shared storage."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager

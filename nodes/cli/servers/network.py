@@ -5,8 +5,6 @@
 the steps.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The commands `comity validator` and `comity gateway`: run a node, or create the folder of a new one."""
 
-from __future__ import annotations
-
 import json
 import warnings
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The command `comity restore`: initialises a new validator's ledger from a verified archive."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

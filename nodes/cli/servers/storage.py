@@ -3,8 +3,6 @@
 They refuse to open the data of a running validator.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import time

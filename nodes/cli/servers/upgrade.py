@@ -1,7 +1,5 @@
 """The command `comity upgrade plan`."""
 
-from __future__ import annotations
-
 import json
 import textwrap
 from dataclasses import asdict

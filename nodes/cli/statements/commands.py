@@ -1,7 +1,5 @@
 """Builds a command for each event of a contract's newest version, so that none can lack a field."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal
 from itertools import chain

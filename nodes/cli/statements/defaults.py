@@ -1,7 +1,5 @@
 """Fills in what the ledger leaves no doubt about, and asks for the rest."""
 
-from __future__ import annotations
-
 import secrets
 from collections import Counter
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Assembles `comity declaration`, `comity movement` and `comity participant`."""
 
-from __future__ import annotations
-
 import click
 
 from comity._nodes.cli.help.group import OrderedGroup

@@ -4,8 +4,6 @@ Masses, durations and times are typed as `units` reads them, positions in degree
 of. A map is one option, whose values are separated by commas.
 """
 
-from __future__ import annotations
-
 import csv
 import hashlib
 import re

@@ -1,7 +1,5 @@
 """`comity movement plan` and `request`, which can make up the subject of their statement."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

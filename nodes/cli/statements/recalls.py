@@ -1,7 +1,5 @@
 """`comity recall`: recalls the crossings that relied on a signer, and settles them."""
 
-from __future__ import annotations
-
 import datetime
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """`comity equipment import`: proposes, attests or adopts every tare of a spreadsheet."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from typing import Any, BinaryIO

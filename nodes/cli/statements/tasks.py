@@ -1,7 +1,5 @@
 """Everyday tasks, each of which asks for a few fields of a statement that can say much more."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable

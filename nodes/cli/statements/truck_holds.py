@@ -1,7 +1,5 @@
 """The commands that hold a truck and let it go. This side's part needs neither the ledger nor the other side."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any

@@ -42,8 +42,6 @@ Other records can be scripted in the same way. A declaration takes `steps`, with
 `changes`, `ends` and `steps`. The scenario `everything` has examples.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from hashlib import sha256
 from typing import Any, Final

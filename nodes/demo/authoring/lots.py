@@ -18,8 +18,6 @@ officer recognises it. A producer's approval covers many exports, so the declara
 `present`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final

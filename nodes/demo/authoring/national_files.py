@@ -15,8 +15,6 @@ receipts = ["national/wheat-receipt-released.xml"]               # without any, 
 ```
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

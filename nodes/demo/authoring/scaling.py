@@ -4,8 +4,6 @@ When reducing, it keeps the special cases (a broken seal, a wrong mass) and both
 growing, each copy gets its own truck, seals, containers and declarations, with new, valid identifiers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

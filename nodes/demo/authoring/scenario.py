@@ -4,8 +4,6 @@ A loaded scenario has no dangling references or duplicates, and its identifiers 
 Rejections that depend on the ledger's state show only during the run. docs/reference/demo.md describes the format.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import date
 from importlib.resources import files

@@ -7,8 +7,6 @@ with `--scenario`. Mistakes are listed with their line and field. Each authority
 system automatically.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable

@@ -5,8 +5,6 @@ opens, a seal is read), and happen only when every earlier step of their story i
 and lasts until the record reaches the named state. A `batch` step signs the hash of the truck's recorded track.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """Before a truck sets out, two officers of its side of departure attest its tare."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

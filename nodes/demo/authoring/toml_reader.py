@@ -1,7 +1,5 @@
 """Reads a TOML file table by table, and collects all mistakes, each with its line and field."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass

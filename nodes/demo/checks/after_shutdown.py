@@ -1,7 +1,5 @@
 """The last steps of a demo, with every server stopped: verify proofs, audit the archive, and find a changed byte."""
 
-from __future__ import annotations
-
 import shutil
 from typing import Any, Final
 

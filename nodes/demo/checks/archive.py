@@ -3,8 +3,6 @@
 Proofs and the audit are checked as a user would: with the `comity` command in a separate process.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

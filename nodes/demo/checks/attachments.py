@@ -4,8 +4,6 @@ A truck signs its whole track with one statement, by hash; the bytes are kept be
 its own copy, which its gateway fetches by itself.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterator

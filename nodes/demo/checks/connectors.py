@@ -1,7 +1,5 @@
 """The steps of `comity demo --connect`: two national systems and a carrier take part through `comity connect` alone."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

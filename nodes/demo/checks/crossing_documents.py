@@ -6,8 +6,6 @@ officer a statement with a receipt of each authority. `comity verify` checks bot
 extra `certificate` is installed, the certificate is printed too.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from importlib.util import find_spec

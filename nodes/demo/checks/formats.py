@@ -4,8 +4,6 @@ It runs the commands that an operator runs: `comity import` signs and submits, a
 documents from the archive, with every server stopped.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Searches for identifiers at the gateways of both sides, compares the answers byte by byte, and measures the time."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from typing import Any

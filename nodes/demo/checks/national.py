@@ -4,8 +4,6 @@ Each step runs the commands that a declarant or an authority runs, and then chec
 values that the scenario states for the declaration are the expected ones.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import shutil

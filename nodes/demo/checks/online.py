@@ -1,7 +1,5 @@
 """The steps of a demo while the network runs, from the keys to the exported archive. A step raises if it fails."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import shutil

@@ -3,8 +3,6 @@
 For every declaration of the run, the ledger has the names of consignor and consignee only as commitments.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Fills in the sample of an R.055 as a Kazakh broker would, without Comity's draft."""
 
-from __future__ import annotations
-
 import datetime
 import uuid
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Market goods, vegetables, tyres and trousers come from China, and Kazakhstan declares each in its own way."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """The ordinary steps by which a document, a declaration or a truck of the scenario gets on."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Mapping
 from itertools import count

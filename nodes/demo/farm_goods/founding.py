@@ -1,7 +1,5 @@
 """Prepares the network as the guides recommend for real goods."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from contextlib import AbstractContextManager

@@ -1,7 +1,5 @@
 """The participants, goods and trucks of the scenario."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from comity._contracts.official_documents.ids import document_id

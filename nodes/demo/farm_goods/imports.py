@@ -1,7 +1,5 @@
 """China declares an import for each truck of wheat, and its system records them from their files."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 from importlib.resources import files

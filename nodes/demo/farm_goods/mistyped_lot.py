@@ -1,7 +1,5 @@
 """A serial number is typed as a quantity, in a second lot of wheat and in an import. Each sender is told at once."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from comity._contracts.kernel.outcome import Outcome

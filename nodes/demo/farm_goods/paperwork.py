@@ -1,7 +1,5 @@
 """The wheat and the beef are lodged, get their documents, and are released. Each step checks its own result."""
 
-from __future__ import annotations
-
 import datetime
 from importlib.resources import files
 from typing import Final

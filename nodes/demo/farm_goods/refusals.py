@@ -1,7 +1,5 @@
 """China refuses one truck's wheat, sends another's back, and later releases the first."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from comity._nodes.demo.farm_goods.corridor import Corridor

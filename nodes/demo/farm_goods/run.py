@@ -1,7 +1,5 @@
 """Runs the scenario `farm-goods` with the network, the steps and the report of every other demo."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What happens in the scenario while the network runs."""
 
-from __future__ import annotations
-
 from comity._nodes.demo.farm_goods import chinese_freight, founding, imports, mistyped_lot, paperwork, refusals, trips
 from comity._nodes.demo.farm_goods.corridor import Corridor
 from comity._nodes.demo.farm_goods.freight import (

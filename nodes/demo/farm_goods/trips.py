@@ -1,7 +1,5 @@
 """The trucks of wheat, beef and groupage cross the border. Each step checks its own result."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from functools import partial

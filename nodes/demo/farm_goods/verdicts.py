@@ -4,8 +4,6 @@ The report's `verdicts` has the answers by stage of the story, by truck and by p
 PDF that the truck's carrier fetched, which is kept as `papers/STAGE/TRUCK.pdf`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from functools import partial

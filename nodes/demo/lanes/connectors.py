@@ -1,7 +1,5 @@
 """Runs `comity connect run` for an authority's system, with every routine step turned on."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

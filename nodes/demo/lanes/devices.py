@@ -1,7 +1,5 @@
 """Runs `comity bridge lane`, with simulated readers, weighbridge and barrier on the loopback address."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator, Sequence

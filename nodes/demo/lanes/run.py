@@ -1,7 +1,5 @@
 """Runs the scenario `lanes` with the network, the steps and the report of every other demo."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from contextlib import AsyncExitStack, aclosing

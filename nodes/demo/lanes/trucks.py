@@ -1,7 +1,5 @@
 """The trucks of the scenario, with their declarations and trip requests."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 from dataclasses import dataclass

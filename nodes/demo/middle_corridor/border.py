@@ -1,7 +1,5 @@
 """One of the scenario's two ledgers: its participants, and the routine steps by which goods cross it."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 from collections.abc import Mapping

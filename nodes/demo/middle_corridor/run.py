@@ -1,7 +1,5 @@
 """Runs the scenario `middle-corridor`: two networks with one validator and one gateway for each authority."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """What happens in the scenario while both networks run. Each step checks its own result."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass

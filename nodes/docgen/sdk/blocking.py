@@ -1,7 +1,5 @@
 """Derives a blocking module from an asyncio one, as httpcore does, so that each operation is written once."""
 
-from __future__ import annotations
-
 import re
 
 _REPLACEMENTS = (

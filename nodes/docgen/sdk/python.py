@@ -1,7 +1,5 @@
 """Writes the generated modules of the Python SDK. The caller formats them, and removes unused imports."""
 
-from __future__ import annotations
-
 import keyword
 import re
 import textwrap

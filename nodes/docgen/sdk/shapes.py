@@ -1,7 +1,5 @@
 """Reads JSON Schemas into named shapes, and spells their types in Python or TypeScript."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping

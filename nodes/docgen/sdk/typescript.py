@@ -1,7 +1,5 @@
 """Writes the generated modules of the TypeScript package. The console's type checker reads the records too."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any

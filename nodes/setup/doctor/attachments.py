@@ -1,7 +1,5 @@
 """Checks of a gateway's attachments that apply to a folder and to shared storage alike."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path

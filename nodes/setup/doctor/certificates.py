@@ -1,7 +1,5 @@
 """Checks of a node's TLS files: each certificate has its key, comes from the right CA, and is valid now."""
 
-from __future__ import annotations
-
 import ssl
 import time
 from collections.abc import Iterator

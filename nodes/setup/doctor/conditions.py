@@ -1,7 +1,5 @@
 """Shows a running node's own conditions as findings. The doctor forms no second opinion of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """All checks of a gateway."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -4,8 +4,6 @@ The rate is found with transfers that double in size until one takes noticeably 
 therefore occupied for well under a second at a time, and a running network keeps its leader.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Checks of the machine: SQLite, disk, open files and ports."""
 
-from __future__ import annotations
-
 import errno
 import ipaddress
 import os

@@ -1,7 +1,5 @@
 """Reads the monitoring pages of a node on this machine."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import ssl

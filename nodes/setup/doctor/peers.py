@@ -4,8 +4,6 @@ Before the validator starts, the doctor takes its place on the peer port. It ans
 peers connect: a running validator dials all the time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import time

@@ -3,8 +3,6 @@
 They set up no schema and pair no bucket. Their one write is a probe, which they erase.
 """
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ It contains no key, because no key file is read, and no personal data: from the 
 and the texts of listed fields are copied. A field that is added later is therefore withheld until it is listed here.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import platform

@@ -1,7 +1,5 @@
 """All checks of a validator."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

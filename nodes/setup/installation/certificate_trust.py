@@ -1,7 +1,5 @@
 """Copies the authority's CA to its nodes, and checks each certificate against those who must trust it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

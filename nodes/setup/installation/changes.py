@@ -1,7 +1,5 @@
 """A list of changes that can be shown before it is carried out."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable
 from dataclasses import dataclass, field

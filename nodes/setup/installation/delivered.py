@@ -1,7 +1,5 @@
 """Looks at what earlier runs have put into `machines`, which may be a key's last copy, or may already be running."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Compares an installation's participants with the ledger's. It only ever adds a participant, or sets its steps."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

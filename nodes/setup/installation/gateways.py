@@ -1,7 +1,5 @@
 """Decides where an installation's gateways copy from, and finds the settings with which they would be unsafe."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

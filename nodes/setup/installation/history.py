@@ -1,7 +1,5 @@
 """What earlier runs of `apply` have seen, which the installation's file no longer says."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from dataclasses import asdict, dataclass, field

@@ -27,8 +27,6 @@ setting, and for each other file that is not data:
   for all trucks.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import pwd

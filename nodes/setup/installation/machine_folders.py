@@ -1,7 +1,5 @@
 """The files of a machine's folder besides those of its programs: units, options, monitoring and the install script."""
 
-from __future__ import annotations
-
 import json
 
 from comity._nodes.config.installation import KINDS, Installation, Program

@@ -31,8 +31,6 @@ removes that file from your authority's folder when it sees the node run. Delete
 it still has the file.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Works out each program's settings, and the keys that it still lacks."""
 
-from __future__ import annotations
-
 import base64
 import secrets
 from contextlib import suppress

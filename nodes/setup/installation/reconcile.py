@@ -1,7 +1,5 @@
 """Decides between a machine's copy of a file or a setting, and the one in the folder that is being installed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Merges an installation's settings into a program's own file, and checks the result with that program's reader."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, MutableMapping
 from contextlib import suppress

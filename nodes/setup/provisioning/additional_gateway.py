@@ -3,8 +3,6 @@
 No file is overwritten. The operator must add its name to the validators' configuration.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import itertools
 import re

@@ -1,7 +1,5 @@
 """Configures gateways to copy attachments from each other and, if their authority wants it, to open documents."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path

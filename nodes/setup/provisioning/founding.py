@@ -13,8 +13,6 @@ The folder has the layout of `nodes.setup.provisioning.rehearsal_network`, with 
 `network.toml` names no origin.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Checks that the corridor of a new network fits its authorities, contracts and other parameters."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from comity._contracts.corridors.in_force import corridor_gaps, corridor_of

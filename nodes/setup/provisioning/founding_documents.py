@@ -12,8 +12,6 @@ copy their own screen. Shorter fingerprints would need another exchange.
 Each file has one canonical form. This module uses no disk, and holds a private key only while signing.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable, Iterable, Sequence

@@ -10,8 +10,6 @@ joins only when both registrars sign a membership change with that line (`ledger
 Nothing is overwritten. A name that a validator has or had, according to the given changes, is refused.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

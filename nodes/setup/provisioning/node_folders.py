@@ -6,8 +6,6 @@ whose name ends in `.key` is readable only by its owner. Private keys are unencr
 The caller decides who belongs to the network, and at which address.
 """
 
-from __future__ import annotations
-
 import datetime
 import json
 from collections.abc import Iterable, Mapping, Sequence

@@ -25,8 +25,6 @@ Only `registrar.key` is enrolled at first. Enrol `officer.key` with the role `cu
 `customs.system`.
 """
 
-from __future__ import annotations
-
 import datetime
 import errno
 import random

@@ -7,8 +7,6 @@ execution waits and retries.
 `nodes.validator.execution.executor` executes a single block, and the validator sends the responses.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor

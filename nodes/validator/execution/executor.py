@@ -12,8 +12,6 @@ Runs in one thread at a time. A statement on which its contract raises an error 
 error, `execute` raises `ExecutionHalted` before anything from that block is written or signed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial

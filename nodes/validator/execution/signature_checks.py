@@ -9,8 +9,6 @@ verifies the signature itself if there was no check, for example because the key
 `kid` always identifies the same key. The contracts decide during execution whether a key is authorised.
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import queue

@@ -12,8 +12,6 @@ The processes exchange frames: a four-byte length, then `marshal` data. A reques
 response is a list with one tuple per statement. Frames are never stored.
 """
 
-from __future__ import annotations
-
 import contextlib
 import marshal
 import os

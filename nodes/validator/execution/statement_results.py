@@ -6,8 +6,6 @@ The rows are written with their block and are never hashed. They cannot be deriv
 has none for blocks that it received in a snapshot, or executed with an earlier release.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, cast
 

@@ -4,8 +4,6 @@ It is derived from the state and the current validators, so every validator uses
 and no file has to be distributed. The parameter is set with `further_cosigners` in the `governance` contract.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 

@@ -15,8 +15,6 @@ Both are signed with the cosigner key, which every policy lists; a dedicated key
 format. Each kind of signed message has a distinct prefix. Access control is the gateways' job.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 from collections.abc import Awaitable, Callable, Iterable, Sequence

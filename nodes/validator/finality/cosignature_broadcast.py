@@ -8,8 +8,6 @@ If the policy needs several validators of an authority, all send immediately, an
 (docs/contribute/design.md#how-many-validators-must-cosign). The periodic exchange, once a second, would be too slow.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from typing import Protocol

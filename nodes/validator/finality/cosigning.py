@@ -14,8 +14,6 @@ overlap, a validator that has both signs with both, so that old and new policy f
 outside its validity period is ignored.
 """
 
-from __future__ import annotations
-
 import collections
 import itertools
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence

@@ -13,8 +13,6 @@ One dishonest or faulty validator cannot stop the others permanently, and no val
 which this process was stalled does not count towards `PATIENCE_S`, so that it first reads the queued messages.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Iterable
 from pathlib import Path

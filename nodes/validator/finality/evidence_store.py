@@ -12,8 +12,6 @@ A bundle is stored only if it verifies. It survives a crash, and one that was in
 `nodes.validator.finality.divergence` decides who is right and whether to halt.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -5,8 +5,6 @@ connections, and witnesses in a thread. A validator forwards the cosignatures th
 status and delay nothing.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor

@@ -31,8 +31,6 @@ There are three kinds ([reasons](docs/contribute/design.md#extra-cosignatures)):
 Remove a validator's extra keys when it leaves.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field

@@ -8,8 +8,6 @@ meanwhile. At most `MAX_VIEWS` are kept, and only for `WANTED_S` after the last 
 matches the root in its block record. If no such checkpoint becomes final in time, it raises `FinalStateUnavailable`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

@@ -8,8 +8,6 @@ validator.
 sends ours.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import structlog

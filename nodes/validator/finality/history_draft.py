@@ -6,8 +6,6 @@ from its own authority does not guess: it drafts and signs nothing, unless its o
 update can be repaired, but a wrong end cannot.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 

@@ -8,8 +8,6 @@ Ends are stored with the Raft log, because compaction deletes those entries, and
 An entry on the ledger would survive even that, but it would need a new form of entry.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from contextlib import suppress

@@ -9,8 +9,6 @@ only from its own authority, or with the signature of a present member of it: re
 period. The history is on disk, beside the Raft log, before it is served. The ledger never waits for it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress

@@ -4,8 +4,6 @@ Each response is under a checkpoint that is final and stored here. A response ab
 because the gateway needs it for access control.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

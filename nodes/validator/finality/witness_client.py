@@ -8,8 +8,6 @@ Validators contact witnesses themselves, because a separate feeder would need it
 slow, so they run in threads, never on the event loop.
 """
 
-from __future__ import annotations
-
 import http.client
 import time
 import urllib.error

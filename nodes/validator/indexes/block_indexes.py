@@ -1,7 +1,5 @@
 """Opens the indexes, and writes them together with each block."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from comity._ledger.chain.chain import Chain

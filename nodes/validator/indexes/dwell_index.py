@@ -16,8 +16,6 @@ If the decision that completed an interval is reverted, the row stays and a seco
 reverting entry, and its value ends with the reverted entry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ entry that changed it (`nodes.validator.indexes.dwell_index`). A summary or a ca
 from that same entry, so a late record makes exactly its own hour and day be computed again.
 """
 
-from __future__ import annotations
-
 import sys
 from array import array
 from bisect import bisect_left, bisect_right

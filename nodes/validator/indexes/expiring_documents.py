@@ -3,8 +3,6 @@
 All documents with the same last day expire in one block, which is executed in memory.
 """
 
-from __future__ import annotations
-
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.expiry_limit import EXPIRING
 from comity._contracts.queries.figures.totals import Total

@@ -10,8 +10,6 @@ Only the executing thread may write. Any thread may call `matches`.
     index/t/ kind NUL term                     -> nothing: the term is deferred
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from heapq import merge
 from itertools import groupby

@@ -7,8 +7,6 @@ Records are removed one at a time, and the stray rows last. The rest thus stays 
 still rebuild from it after a rollback.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import islice
 

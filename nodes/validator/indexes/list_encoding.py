@@ -1,7 +1,5 @@
 """Encodes the rows and totals of `nodes.validator.indexes.state_lists`, and refuses what could not be read back."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

@@ -34,8 +34,6 @@ Lanes keep working, because a plate still finds its recent movements. But they c
 movements with a recent statement, so they are less prepared for an outage.
 """
 
-from __future__ import annotations
-
 import asyncio
 import unicodedata
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence

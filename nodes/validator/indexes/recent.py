@@ -4,8 +4,6 @@ They need only the state and the recent entries, so their cost does not grow wit
 an error sets one record aside, and every answer names it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from heapq import nlargest
 

@@ -5,8 +5,6 @@ creates the record, and is never deleted; listings skip names whose record is go
 listings use it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from comity._ledger.store.interface import Store

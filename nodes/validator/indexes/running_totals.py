@@ -4,8 +4,6 @@ listed/s/ record key                    -> what this record adds to the totals
 listed/t/ kind NUL rest of the group    -> the sums (`contracts.queries.figures.totals`)
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any

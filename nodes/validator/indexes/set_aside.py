@@ -3,8 +3,6 @@
 PREFIX record key NUL part   ->   the release that failed
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import structlog

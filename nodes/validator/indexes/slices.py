@@ -1,7 +1,5 @@
 """Bounds the work that an index does between two blocks, which wait meanwhile."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import islice
 

@@ -28,8 +28,6 @@ Only the executing thread may call `additions`, `catch_up`, `list_waiting` and `
     listed/s/, listed/t/                                   -> see `nodes.validator.indexes.running_totals`
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

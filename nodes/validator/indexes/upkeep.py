@@ -1,7 +1,5 @@
 """Builds the indexes and lists deferred records, in the executing thread and between blocks."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable

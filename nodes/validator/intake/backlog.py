@@ -4,8 +4,6 @@ Small statements, such as a gate's, may overtake large ones that have to wait. T
 same issuer or about the same subject, on which they may depend. While there is room, the order is that of arrival.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass

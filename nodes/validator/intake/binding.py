@@ -4,8 +4,6 @@ Anybody can resend what a participant signed on a rehearsal. If such statements 
 count against that participant's limits, and the replay would lock it out.
 """
 
-from __future__ import annotations
-
 from comity._contracts.governance.binding import must_bind, other_ledger_detail, required_roles
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet

@@ -20,8 +20,6 @@ Forged or replayed statements cannot spend another participant's budget. A valid
 gateways, but refuses only those from its own side's. So set equal budgets on both sides.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -10,8 +10,6 @@ callers waiting for it, so unauthenticated senders cannot overload the leader.
 confirming.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Refuses calls that need old entries which are still being fetched, so that the gateway asks a colleague."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Awaitable, Callable
 from functools import wraps

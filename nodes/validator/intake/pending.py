@@ -14,8 +14,6 @@ trip's worth of blocks may be in flight. Statements wait here until the link has
 to retry when too many wait.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import math

@@ -12,8 +12,6 @@ The check writes nothing and does not replace execution. It cannot see entries t
 so a validator that is behind must not refuse a statement permanently because of it.
 """
 
-from __future__ import annotations
-
 import structlog
 
 from comity._contracts.declaration.mistyped_masses import mistyped_mass

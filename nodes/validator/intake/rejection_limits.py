@@ -11,8 +11,6 @@ bucket and never delay the participant's new statements.
 The limits do not affect execution. The counts are in memory, may differ between validators, and reset on a restart.
 """
 
-from __future__ import annotations
-
 import collections
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ The pages of one export come from one view of the store, as those of a snapshot 
 reclaiming space, so there are few, readers share them, and each ends when it is idle or old.
 """
 
-from __future__ import annotations
-
 import asyncio
 from concurrent.futures import Executor
 from dataclasses import dataclass

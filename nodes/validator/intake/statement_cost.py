@@ -1,7 +1,5 @@
 """Estimates the search rows of a statement, for its signer's budget."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from comity._contracts.kernel.containment import is_machine_error

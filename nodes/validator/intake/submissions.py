@@ -10,8 +10,6 @@ is enrolled. Other modules check signatures (`nodes.validator.execution.signatur
 (`nodes.validator.intake.pending`) and authenticate the caller (`nodes.validator.intake.service`).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from concurrent.futures import Future

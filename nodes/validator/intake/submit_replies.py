@@ -1,7 +1,5 @@
 """The queue of results for one submit stream, and the conversion of results to protobuf messages."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 

@@ -4,8 +4,6 @@ A validator reads the time only here, so that tests and the simulator can substi
 and cosignatures come from `now_ms`; durations come from `monotonic_s`.
 """
 
-from __future__ import annotations
-
 import time
 from typing import Protocol
 

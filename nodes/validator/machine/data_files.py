@@ -3,8 +3,6 @@
 Writes and removals survive a power cut, and a file is written atomically.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from contextlib import suppress

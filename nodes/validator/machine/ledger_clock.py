@@ -22,8 +22,6 @@ until it is right. After a leap of one day, that takes two days. Meanwhile:
   be processed until the ledger is only 30 days ahead.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

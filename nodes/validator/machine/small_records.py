@@ -3,8 +3,6 @@
 A record of an unexpected shape stops the validator; nothing is guessed.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._ledger import cbor

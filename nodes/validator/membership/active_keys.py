@@ -8,8 +8,6 @@ ledger does not know yet and that the configuration names (`ca_sha256`). Without
 longer than an overlap, or that joins after one, could not be reached.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

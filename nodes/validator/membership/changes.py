@@ -12,8 +12,6 @@ one stores it, broadcasts it repeatedly, and helps to elect a leader that append
 A change is applied once. Submitting it again returns its outcome.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable

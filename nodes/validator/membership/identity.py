@@ -10,8 +10,6 @@ A mixed-up file cannot make a validator sign as another one, trust a CA that the
 another network. This is checked before anything is signed, and the `ConfigError` names the file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from hashlib import sha256

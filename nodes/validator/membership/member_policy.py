@@ -1,7 +1,5 @@
 """Derives the verification policy from the current members."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from comity._ledger.tlog.entry import Genesis

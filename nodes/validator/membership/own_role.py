@@ -9,8 +9,6 @@ A peer's address in the configuration overrides the one in the change that added
 its own network. `nodes.validator.membership.roster` tracks the membership itself.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable
 

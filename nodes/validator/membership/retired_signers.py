@@ -24,8 +24,6 @@ key, or add an observer. Validators refuse any other (`signer_retired`), with tw
   authority before you sign.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

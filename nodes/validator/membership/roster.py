@@ -22,8 +22,6 @@ Records, in the store of the Raft log: `m/` + number (8 bytes, big-endian) -> in
 marks a hint that is not in our log yet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import dropwhile

@@ -16,8 +16,6 @@ the last week, that becomes `expiry_imminent`, unless the key is an officer's. T
 `comity status` the options `--as` and `--key`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -21,8 +21,6 @@ statements. `comity status` then exits with 3, because nothing becomes final.
 A gateway serves `/healthz` and `/readyz` on its public port, and metrics only at `listen.metrics`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """What a validator sees of itself and its network. Its readiness, state text and conditions all come from here."""
 
-from __future__ import annotations
-
 import errno
 import os
 import resource

@@ -1,7 +1,5 @@
 """The Prometheus metrics of the connection to each peer. They are read at each scrape, so a removed peer disappears."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric

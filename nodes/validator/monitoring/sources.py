@@ -1,7 +1,5 @@
 """The components of a validator that its status is read from."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Reports a validator's status: to its gateways, to Prometheus, and as text for operators. It only reads."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from typing import Any
 

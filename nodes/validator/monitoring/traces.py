@@ -17,8 +17,6 @@ validators add the spans `ordered`, `executed` and `cosigned`. Spans contain not
 dropped while the collector is down.
 """
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from typing import TYPE_CHECKING

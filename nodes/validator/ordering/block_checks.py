@@ -1,7 +1,5 @@
 """What a follower checks in the blocks of an append before it stores them."""
 
-from __future__ import annotations
-
 from comity._consensus import Entry, EntryType, Message
 from comity._nodes.validator.ordering.blocks import block_proposer, block_time_ms
 

@@ -4,8 +4,6 @@ The leader builds the block and may be dishonest, so every validator decodes it 
 payload that is not a valid block. Statements stay opaque bytes here; execution parses and checks each one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

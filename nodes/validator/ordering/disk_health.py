@@ -7,8 +7,6 @@ Latency is a moving average, so one slow write is ignored. A write that has been
 that a hung disk is detected.
 """
 
-from __future__ import annotations
-
 from comity._nodes.validator.machine.clock import Clock
 
 # Smoothed over about sixteen writes.

@@ -9,8 +9,6 @@ If it does not deliver, the follower drops the append, as a network might, and t
 while. See docs/contribute/design.md#the-link.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass

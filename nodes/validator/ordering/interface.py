@@ -1,7 +1,5 @@
 """The narrow interface to ordering that proposing and executing blocks need."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 

@@ -4,8 +4,6 @@ to the side that the operators prefer.
 It does not decide who leads next: the chosen validator starts an election, and the others vote.
 """
 
-from __future__ import annotations
-
 import math
 
 import structlog

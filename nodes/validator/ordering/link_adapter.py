@@ -3,8 +3,6 @@
 On one site nothing here has any effect. See docs/contribute/design.md#the-link.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from comity._consensus import Membership, RawNode

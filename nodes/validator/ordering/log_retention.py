@@ -11,8 +11,6 @@ never less.
 Deleting entries, and checking whether a follower still needs them, is done by `nodes.validator.ordering.raft_ordering`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from typing import Protocol

@@ -8,8 +8,6 @@ It cannot tell whose clock is right. A delayed message makes the sender's clock 
 yet is assumed to agree.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from comity._nodes.validator.machine.clock import Clock

@@ -11,8 +11,6 @@ clock, or proposed in another validator's name, is not acknowledged, and its sen
 Submitted bytes may be delivered once, twice or never. Execution ensures that a statement takes effect only once.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 from collections.abc import Callable, Sequence

@@ -15,8 +15,6 @@ entries before the base have been deleted; `p` the signing watermark (`nodes.val
 + index: marks a membership change; `e` + index (8 bytes, big-endian): term, type, data.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -11,8 +11,6 @@ This does not protect against a dishonest leader that returns an old index. For 
 time of its checkpoint.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Protocol

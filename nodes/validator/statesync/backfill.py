@@ -26,8 +26,6 @@ The old entries follow in the background. `comity status` shows the progress. Un
 `comity restore` instead fills a new validator from an archive, before its first start.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Sequence
 from concurrent.futures import Executor

@@ -9,8 +9,6 @@ each validator of its own authority that connects until one confirms the positio
 halts and an operator must investigate.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 

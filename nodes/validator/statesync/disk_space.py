@@ -4,8 +4,6 @@ Otherwise a validator would fill its disk, free the space and start again in a l
 known in advance; the sender reports its own ledger's size on disk, which is about the same.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._ledger.store.interface import StoreUnavailable

@@ -23,8 +23,6 @@ The final checkpoint does not prove the snapshot's position in the Raft log; `no
 confirms that.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
 from concurrent.futures import Executor

@@ -8,8 +8,6 @@ because both authorities approved it.
 Cosignatures are not counted here; `ledger.tlog.policy` checks the quorum before anything is accepted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

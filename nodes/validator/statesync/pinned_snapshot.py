@@ -11,8 +11,6 @@ The pin does not survive a restart. If every validator that has the ledger resta
 authority must recover as if it had lost all its validators (docs/guides/repair.md).
 """
 
-from __future__ import annotations
-
 from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.snapshot import SnapshotSource
 from comity._ledger.store.interface import Store

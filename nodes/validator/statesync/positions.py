@@ -4,8 +4,6 @@ No hash covers either, and the term of that position affects elections. So one v
 both, and they must agree.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import aclosing

@@ -15,8 +15,6 @@ does not prove this, so the receiver asks several validators.
 The receiver is checked only for its TLS-authenticated name and its network.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator
 from concurrent.futures import Executor

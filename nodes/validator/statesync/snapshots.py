@@ -15,8 +15,6 @@ default covers some days of traffic. If it was away for longer, it fetches a
   log. Start another of your validators. If that validator disagrees, the one with the snapshot halts.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Executor

@@ -1,7 +1,5 @@
 """Fetches the summaries that let a new validator take a snapshot without the old entries."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor

@@ -5,8 +5,6 @@ cosigned. Each validator collects a note of its own and stores it, so the other 
 signature. None of this is on the path to finality: without a note, a new validator fetches all entries first.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import Executor

@@ -3,8 +3,6 @@
 A store from an earlier release, without checksums, is migrated automatically when it is opened, and progress is logged.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import secrets

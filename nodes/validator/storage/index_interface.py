@@ -1,7 +1,5 @@
 """What storage and catching up know of the indexes, which their caller supplies."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Protocol
 

@@ -17,8 +17,6 @@ that point (`install_raft_log_base`).
 A validator that has lost its ledger installs nothing, because it would forget what it has signed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

@@ -7,8 +7,6 @@ it could vote or sign twice. The exception is a ledger that `nodes.validator.sto
 Startup does not read all stored data; `nodes.validator.storage.scrub` does that while the validator runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

@@ -3,8 +3,6 @@
 The keys are defined in `ledger.chain.store_keys`, `ledger.state.statemap` and `nodes.validator.ordering.raft_store`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -17,8 +17,6 @@ the right response to damage depends on what a node has promised to others):
 Guarantees: none of the validator's data is deleted. The validator cannot start while `check` or `repair` runs.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import shutil

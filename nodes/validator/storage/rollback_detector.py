@@ -13,8 +13,6 @@ signed. Its peers usually show it its later signature within seconds, and it exi
 the copy goes undetected if nothing was signed after the copy was made, or if all peers have restarted since.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Sequence
 

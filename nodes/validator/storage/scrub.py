@@ -26,8 +26,6 @@ the ledger is longer than any that it could have signed before (`never_sign_up_t
 log there is [no repair](docs/contribute/design.md#checksums-and-repair).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor

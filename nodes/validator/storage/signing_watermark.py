@@ -18,8 +18,6 @@ This does not help if the Raft log is lost. The validator has then lost its vote
 its name.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace

@@ -10,8 +10,6 @@ so `PeerDirectory.identify` also checks that the issuer is the CA **of the autho
 Certificates are not revoked. A node is excluded by removing its name from the other nodes' lists.
 """
 
-from __future__ import annotations
-
 import datetime
 import ipaddress
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ Sender and receiver are not encoded: they are the TLS-authenticated ends of the 
 `consensus.messages.verify_message`, not here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._consensus.errors import MessageRefused

@@ -5,8 +5,6 @@ front of our heartbeats. The requester grants credit for a few pieces at a time,
 in memory. Pieces are numbered, because a stream that breaks loses some.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable
 from dataclasses import dataclass

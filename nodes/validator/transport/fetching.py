@@ -2,8 +2,6 @@
 callers.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Callable
 
 from comity._nodes.proto import peer_pb2

@@ -1,7 +1,5 @@
 """What two validators tell each other when a stream opens: names, network, versions and membership changes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 

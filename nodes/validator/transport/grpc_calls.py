@@ -1,7 +1,5 @@
 """The gRPC side of the transport: channel options, and snapshot requests on a connection of their own."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager

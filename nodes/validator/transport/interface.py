@@ -1,7 +1,5 @@
 """The interface of the transport between validators. It has a gRPC implementation and a simulated one."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
 from typing import Protocol
 

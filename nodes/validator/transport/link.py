@@ -8,8 +8,6 @@ message is compressed if that shrinks it by a tenth.
 Frames must be delivered reliably and in order, as TCP does. See docs/contribute/design.md#the-link.
 """
 
-from __future__ import annotations
-
 import collections
 import zlib
 from dataclasses import dataclass, field

@@ -8,8 +8,6 @@ A disconnected validator is effectively offline: if its authority has no other v
 meanwhile. The status and the log name it, so that its operator can act.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import structlog

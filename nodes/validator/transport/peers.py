@@ -14,8 +14,6 @@ Delivery is not guaranteed: messages are dropped if a stream breaks or a queue i
 of cosignatures resend what matters.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

@@ -1,7 +1,5 @@
 """The echo service with which `comity doctor` measures round trip, rate and clock difference. Members only."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable, Iterable, Mapping

@@ -18,8 +18,6 @@ If a validator was added but has never responded, the others assume that it runs
 support. If it is an observer, they disregard it after `unheard_observer_entries` blocks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 

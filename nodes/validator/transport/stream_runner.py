@@ -1,7 +1,5 @@
 """Sends and receives on streams that have been greeted, whichever end dialled them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Any

@@ -3,8 +3,6 @@
 A stream carries frames in both directions (`link`), so one stream is enough, whoever dialled it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 

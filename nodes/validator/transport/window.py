@@ -6,8 +6,6 @@ approaches that of the empty link plus a small allowance. The rate of the link n
 share a link share the allowance.
 """
 
-from __future__ import annotations
-
 import collections
 import math
 

@@ -1,7 +1,5 @@
 """A rejection reveals nothing about a hidden record: it is the same as for a missing one."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A truck that is sold gets a new key, and its buyer cannot see its earlier journeys."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

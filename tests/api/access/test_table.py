@@ -1,7 +1,5 @@
 """Access matches docs/reference/access.md, so that every change of access and every new route is visible in review."""
 
-from __future__ import annotations
-
 from itertools import product
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Faults of devices reach the officers' queue, and leave it when they end."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any

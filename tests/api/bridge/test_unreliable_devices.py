@@ -4,8 +4,6 @@ Damage replaces a field by null, by a wrong type or by an absurd value. It spare
 leaves `nodeStates` non-null, because null is how some fleets write an empty list.
 """
 
-from __future__ import annotations
-
 import copy
 import datetime
 import json

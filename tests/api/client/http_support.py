@@ -1,7 +1,5 @@
 """Provides the signer for tests of the HTTP client."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Simulates a power cut at a chosen disk sync."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Simulates a full disk and a damaged card."""
 
-from __future__ import annotations
-
 import errno
 import resource
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The attachment mirror copies every referenced file once, and retries only the missing ones."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

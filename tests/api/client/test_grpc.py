@@ -1,7 +1,5 @@
 """The gRPC device client without a gateway: handling of responses and of broken streams."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from types import SimpleNamespace

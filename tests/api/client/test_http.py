@@ -1,7 +1,5 @@
 """api/client/exchange.py without a socket, and the two clients of api/client/http.py against a real gateway."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """A device loses nothing that it signed, despite lost, duplicated, late and refused messages, and power cuts."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import hashlib

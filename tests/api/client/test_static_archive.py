@@ -1,7 +1,5 @@
 """api/client/static_archive.py against web servers that close the connection early."""
 
-from __future__ import annotations
-
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 

@@ -1,7 +1,5 @@
 """Both authorities' gateways over one fake ledger, and declarations with sealed fields and documents."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from contextlib import asynccontextmanager

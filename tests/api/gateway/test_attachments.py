@@ -1,7 +1,5 @@
 """The attachment store: crash safety, corruption detection, quotas and retention."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

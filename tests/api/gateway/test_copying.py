@@ -1,7 +1,5 @@
 """A gateway copies attachments by itself: verified, resumably, at a limited rate, and never what was erased."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import random

@@ -1,7 +1,5 @@
 """A gateway with an internal error, or with validators that hang. The application is called without sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator

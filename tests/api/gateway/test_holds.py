@@ -1,7 +1,5 @@
 """Legal holds at a gateway: files about the subject neither expire nor can be deleted until the hold is lifted."""
 
-from __future__ import annotations
-
 import errno
 import hashlib
 import time

@@ -1,7 +1,5 @@
 """Notices from people and gates survive restarts and appear at every gateway that shares the folder."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path

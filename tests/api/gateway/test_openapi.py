@@ -1,7 +1,5 @@
 """The OpenAPI description is complete, and every example matches its schema."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """A gateway with its authority's envelope key opens for its own officers and the declarant, and logs that first."""
 
-from __future__ import annotations
-
 import errno
 import sqlite3
 import time

@@ -1,7 +1,5 @@
 """Erasing one subject never destroys another's evidence, whatever hashes its statements name."""
 
-from __future__ import annotations
-
 import hashlib
 
 import pytest

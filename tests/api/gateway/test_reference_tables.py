@@ -1,7 +1,5 @@
 """Reference tables: reading them, errors with line numbers, and which codes they accept."""
 
-from __future__ import annotations
-
 import csv
 import io
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A rejection that cannot be checked against the access rules is not turned into a wrong, permanent one."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """A wrong certificate, key or password file is named, with its fault."""
 
-from __future__ import annotations
-
 import datetime
 import os
 import ssl

@@ -1,7 +1,5 @@
 """Garbage collector settings for long-running processes."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """A process does not depend on the reader of its log: full disks, hanging readers, closed terminals."""
 
-from __future__ import annotations
-
 import errno
 import json
 import logging

@@ -1,7 +1,5 @@
 """The environment's proxy is never used between nodes or for connections to this machine."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

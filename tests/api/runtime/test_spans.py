@@ -1,7 +1,5 @@
 """Traces carry the operator's resource attributes."""
 
-from __future__ import annotations
-
 import pytest
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 

@@ -60,7 +60,7 @@ def planted(name):
     source = textwrap.dedent(inspect.getsource(function))
     assert right in source
     changed = {}
-    exec(f"from __future__ import annotations\n{source.replace(right, wrong)}", function.__globals__, changed)
+    exec(source.replace(right, wrong), function.__globals__, changed)
     original = function.__code__
     function.__code__ = changed[function.__name__].__code__
     try:

@@ -3,8 +3,6 @@
 Faults that the machine does not support are skipped, with the reason.
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Faults that step a node's wall clock, through `tests/chaos/clock_step.c`."""
 
-from __future__ import annotations
-
 import random
 import time
 

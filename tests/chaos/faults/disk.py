@@ -1,7 +1,5 @@
 """Disk faults: full, slow, read-only, failed, and power cuts. `tests.chaos.disks` implements them."""
 
-from __future__ import annotations
-
 import random
 import time
 

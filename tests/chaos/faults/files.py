@@ -1,7 +1,5 @@
 """Faults that corrupt a stopped validator's files. The corruption must be detected, unless the data is unused."""
 
-from __future__ import annotations
-
 import random
 import shutil
 import time

@@ -7,8 +7,6 @@ the runner and the checker decide whether the network recovered.
 Faults block and run in a thread, so that the load continues.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field

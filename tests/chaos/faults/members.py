@@ -1,7 +1,5 @@
 """Membership changes under load and concurrent faults."""
 
-from __future__ import annotations
-
 import random
 import shutil
 import time

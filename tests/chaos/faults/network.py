@@ -1,7 +1,5 @@
 """Network faults: one-way and two-way partitions, delay, loss and reordering, applied by the switch."""
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Processes that are killed, stopped, paused, starved, and started again."""
 
-from __future__ import annotations
-
 import random
 import time
 from typing import Final

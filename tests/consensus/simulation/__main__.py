@@ -1,7 +1,5 @@
 """`python -m tests.consensus.simulation`: one run, or a soak."""
 
-from __future__ import annotations
-
 import random
 import subprocess
 

@@ -5,8 +5,6 @@ by one, in any order, amid other faults; if the log has advanced meanwhile, a ne
 may be lost, and there must be a single history.
 """
 
-from __future__ import annotations
-
 from comity._consensus import ChangeAction, ChangeStep, ConfigurationChange, Membership
 from comity._consensus.storage import MemoryStorage
 from tests.consensus.simulation.run import RaftSimulation

@@ -1,7 +1,5 @@
 """One simulation run: nodes that start, work and crash, the network between them, and the injected faults."""
 
-from __future__ import annotations
-
 import random
 from collections import deque
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The initial members, the nodes that may join, and the fault rates of a run, all drawn from the seed."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ log; consecutive memberships have overlapping quorums; only one change is in pro
 committed entries; and reads never go backwards.
 """
 
-from __future__ import annotations
-
 import sys
 import zlib
 from collections import Counter

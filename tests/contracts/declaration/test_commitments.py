@@ -1,7 +1,5 @@
 """Commitments: an opening matches only its own commitment, and the hash reveals nothing about the value."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Callable

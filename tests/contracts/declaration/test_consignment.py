@@ -1,7 +1,5 @@
 """Mass tracking for the trucks of one declaration, compared with a simple reference model."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -4,8 +4,6 @@ The golden file was written before version 2 existed. It covers every event in e
 by every allowed sender and by customs of either side.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from hashlib import sha256

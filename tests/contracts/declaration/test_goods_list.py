@@ -1,7 +1,5 @@
 """Declarations of up to 999 items: the off-ledger goods list, and how contracts and readers handle it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

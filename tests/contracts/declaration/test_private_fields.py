@@ -1,7 +1,5 @@
 """Private fields of a declaration are open or committed, never both, and the record stores what was signed."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Callable

@@ -8,8 +8,6 @@ A good end is a movement that is over. Where the side that has custody is away, 
 is then good as soon as the movement keeps nothing from anybody else, no container and no declaration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from typing import Any, NamedTuple

@@ -5,8 +5,6 @@ and the digest of the record that came of it, with the ids of statements blotted
 to run).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """Escorts that do not go as planned: turned back, transferred, recovered or written off."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Gates in `escort` version 3: which movements a gate may read, and for which it may sign."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Marks that say under which versions of `escort` a test runs."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.contracts.today import NEWEST_ESCORT

@@ -1,7 +1,5 @@
 """The validity of log keys and CAs by height, as read from the state, compared with a reference model."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import Any
 

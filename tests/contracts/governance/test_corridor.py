@@ -1,7 +1,5 @@
 """The corridor changes by one proposal, and `posts` and `zones` never differ from it."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

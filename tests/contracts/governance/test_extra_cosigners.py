@@ -1,7 +1,5 @@
 """Extra cosigners are agreed on the ledger by both authorities, and apply from a given height."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.governance.extra_cosigners import read_agreed_cosigners

@@ -4,8 +4,6 @@ The oracle knows sides, values and heights, but no records, indexes or deadlines
 the ledger on every proposal and parameter, and the invariants are checked on the ledger itself.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from hypothesis import settings

@@ -5,8 +5,6 @@ decide a proposal differently, and the validators would diverge. That needs a ne
 must name the version that introduces it. So never regenerate the golden file to fix a difference.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

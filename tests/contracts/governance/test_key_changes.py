@@ -1,7 +1,5 @@
 """Changes of an authority's registrar key, log key and CA, approved by both sides."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

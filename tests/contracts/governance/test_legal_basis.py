@@ -1,7 +1,5 @@
 """The register of legal bases: any basis is allowed until it has an entry, and then only registered ones."""
 
-from __future__ import annotations
-
 import datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """Which membership changes were decided on the ledger, and which are valid by their signatures alone."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

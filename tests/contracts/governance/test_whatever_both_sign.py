@@ -1,7 +1,5 @@
 """Whatever both authorities sign, in whatever order: no block fails, and each side can sign what comes next."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sample schemas for tests of payload validation."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.schema import (
     Field,
     Schema,

@@ -1,7 +1,5 @@
 """The canonical form of names is the same on every Python version."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

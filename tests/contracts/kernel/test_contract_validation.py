@@ -1,7 +1,5 @@
 """An inconsistent contract is refused before it is executed, and the error names the row."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The deadline index, compared with a sorted list."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The fast replacement gives the same frozen record as `dataclasses.replace`."""
 
-from __future__ import annotations
-
 import dataclasses
 from dataclasses import FrozenInstanceError, dataclass, field, fields, make_dataclass, replace
 from typing import Any

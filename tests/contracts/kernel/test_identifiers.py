@@ -1,7 +1,5 @@
 """Identifiers: what is valid, what is not, and which character is wrong."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Outcome codes never change."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._contracts.kernel.outcome import Outcome

@@ -1,7 +1,5 @@
 """Parameters: genesis records, defaults and allowed values."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.kernel import parameters as p

@@ -1,7 +1,5 @@
 """Plain records: which fields a payload can set, and which it cannot."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Fields that can never be erased carry a warning, and are listed in the privacy page."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The fast test of a payload never accepts what the full check rejects."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The working set: read-through, buffered writes, the record cache and record encoding."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The example contract: its table as a specification, every row executed, and what it refuses."""
 
-from __future__ import annotations
-
 import ast
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """Version 2 of the example contract: one certificate for many trucks, later refusals, and reverted mistakes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Certificate numbers, participants and payloads for tests of the phytosanitary contract."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.contracts import corridor as c

@@ -1,7 +1,5 @@
 """Crossing certificates: their content, and every way to forge, shorten, reorder or mix one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """The replayed history of a crossing, compared with the record that the contracts keep."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Crossing passes: both authorities sign the facts, a gate verifies them with a policy file, and forgeries fail."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

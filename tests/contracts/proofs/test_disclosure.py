@@ -1,7 +1,5 @@
 """Disclosures reveal one field and hide the others, and no substituted part passes verification."""
 
-from __future__ import annotations
-
 import secrets
 from typing import Any
 

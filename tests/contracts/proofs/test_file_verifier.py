@@ -1,7 +1,5 @@
 """The table of verifiable files: each is detected by its content, and damaged ones by their name."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import zipfile

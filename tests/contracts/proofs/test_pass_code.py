@@ -1,7 +1,5 @@
 """A pass as the text of a QR code, which every reader can deliver."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

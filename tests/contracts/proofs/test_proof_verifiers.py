@@ -1,7 +1,5 @@
 """`comity verify` of transparent statements, status proofs and passes: what passes, and what was not checked."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace

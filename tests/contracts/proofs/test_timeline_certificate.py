@@ -1,7 +1,5 @@
 """Certificates and EPCIS events under `escort` 4: told from the record, and never something false."""
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Allowed actions agree with execution: accepted statements were offered, and predicted rejections happen."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.catalogue import contract_of, read_record

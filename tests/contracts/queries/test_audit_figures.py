@@ -1,7 +1,5 @@
 """Audit statistics, compared with sorted lists and the exact figures."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Dwell and queue times: what begins and ends each interval, as a timetable; percentiles, exactly."""
 
-from __future__ import annotations
-
 import json
 from datetime import date
 from fractions import Fraction

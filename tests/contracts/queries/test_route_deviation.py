@@ -1,7 +1,5 @@
 """How far fixes are from a route: against great circles, and against a walk along the route in small steps."""
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Dwell times under `escort` 4: from the contract's own steps, and the same wherever they are computed."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from comity._contracts.audit.replay import ObservedReplay

@@ -1,7 +1,5 @@
 """Every outcome has an explanation, advice, and a list of the statement kinds that can get it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

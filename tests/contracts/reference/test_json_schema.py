@@ -1,7 +1,5 @@
 """The JSON Schema documents accept the same payloads as the contracts' own check."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jsonschema

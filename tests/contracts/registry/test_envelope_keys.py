@@ -1,7 +1,5 @@
 """Envelope keys: each authority publishes its own and nobody else's; what was sealed before stays openable."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.kernel.outcome import Outcome

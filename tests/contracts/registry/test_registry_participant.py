@@ -1,7 +1,5 @@
 """The registry, a participant as a whole: its roles, and all its keys in one statement."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.kernel.outcome import Outcome

@@ -1,7 +1,5 @@
 """A terminal enrolled for one post: version 3 of `registry`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -10,8 +10,6 @@ the step `distance` places earlier, so that days share their beginnings. Its con
 A root is the beginning of the state root after a step, or empty if the step changed nothing.
 """
 
-from __future__ import annotations
-
 import functools
 import lzma
 from collections import defaultdict

@@ -3,8 +3,6 @@
 Run `python -m tests.contracts.replay.gaps`.
 """
 
-from __future__ import annotations
-
 import sys
 
 from comity._contracts.catalogue import CONTRACTS

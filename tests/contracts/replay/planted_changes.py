@@ -5,8 +5,6 @@ The command fails if one of `CHANGES` goes unnoticed. An exception does not coun
 broken, and not that the corpus reaches the rule.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import re

@@ -4,8 +4,6 @@ The release's contract tests supply the statements, random days vary them, and t
 under a contract version that is new in the release are kept, because earlier corpora have the others.
 """
 
-from __future__ import annotations
-
 import functools
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Reading an archive that somebody extends meanwhile."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Exporting an archive: what is written, what is kept, and what an interruption leaves."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

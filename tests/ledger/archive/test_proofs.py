@@ -1,7 +1,5 @@
 """Proofs from the files of an archive: each is what a gateway would give, and no altered file yields one."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from pathlib import Path

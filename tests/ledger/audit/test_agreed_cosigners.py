@@ -1,7 +1,5 @@
 """An audit reports the agreed extra cosigners, and whether the checkpoint has their cosignatures."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

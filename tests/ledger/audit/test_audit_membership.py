@@ -1,7 +1,5 @@
 """The audit of an archive in which validators take part that joined after genesis: what the signed changes prove."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A chunk that another process made is the chunk that this one would have made."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

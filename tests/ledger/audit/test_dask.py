@@ -1,7 +1,5 @@
 """A cluster gives the same report as one process, for any archive and even if workers fail."""
 
-from __future__ import annotations
-
 import marshal
 import os
 import pickle

@@ -1,7 +1,5 @@
 """Which files an archive has."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._ledger.audit.files import FileCheck

@@ -1,7 +1,5 @@
 """Blocks give the same result on a partial state as on the full one, and a forged partial state is detected."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from random import Random
 

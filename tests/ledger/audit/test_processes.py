@@ -1,7 +1,5 @@
 """Several processes give the same report as one, even if they are killed."""
 
-from __future__ import annotations
-
 import multiprocessing.connection
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Audits of archives that were tampered with, and of logs that were invalid from the start."""
 
-from __future__ import annotations
-
 import errno
 import os
 import random

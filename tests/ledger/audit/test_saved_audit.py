@@ -1,7 +1,5 @@
 """Resuming a saved audit gives the same verdict as a full audit, and trusts neither the archive nor the file."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from hashlib import sha256

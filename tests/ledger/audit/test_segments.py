@@ -2,8 +2,6 @@
 states.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import os

@@ -1,7 +1,5 @@
 """The audit's state compared with a validator's state map, with so little memory that everything spills to disk."""
 
-from __future__ import annotations
-
 import sqlite3
 
 import pytest

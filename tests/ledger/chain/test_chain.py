@@ -1,7 +1,5 @@
 """The chain: one atomic batch per block under write failures, and all reads compared with a simpler reference log."""
 
-from __future__ import annotations
-
 import dataclasses
 import threading
 from collections.abc import Iterator

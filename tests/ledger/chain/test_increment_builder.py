@@ -1,7 +1,5 @@
 """An increment brings a lagging ledger to exactly the sender's, despite dishonest senders and crashes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

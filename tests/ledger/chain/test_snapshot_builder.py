@@ -1,7 +1,5 @@
 """A ledger built from a snapshot equals the sender's, key for key; a single altered bit produces no ledger."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import cast
 

@@ -1,7 +1,5 @@
 """Building evidence bundles from an audit's faults, for a third party without the archive."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

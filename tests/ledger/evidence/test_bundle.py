@@ -1,7 +1,5 @@
 """The evidence format: canonical encoding, every limit, and no exception but Malformed."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

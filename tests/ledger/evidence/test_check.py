@@ -1,7 +1,5 @@
 """Evidence is valid against dishonest signers, and never against any combination of honest signatures."""
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Keys in a hardware token: valid signatures, a token that is removed and reinserted, and wrong PINs."""
 
-from __future__ import annotations
-
 import ctypes
 import threading
 import time

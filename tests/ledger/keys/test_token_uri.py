@@ -1,7 +1,5 @@
 """PKCS #11 URIs: RFC 7512 is parsed, unsupported attributes are refused, and no PIN is ever printed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Hypothesis strategies for record names and states."""
 
-from __future__ import annotations
-
 from hypothesis import strategies as st
 
 names = st.text(alphabet="abcdef", min_size=1, max_size=2)

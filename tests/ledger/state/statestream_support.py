@@ -1,7 +1,5 @@
 """Builds a populated state map and reads back a store's contents."""
 
-from __future__ import annotations
-
 from comity._ledger.state.statemap import StateMap
 from comity._ledger.store.interface import MemoryStore
 

@@ -1,7 +1,5 @@
 """A map updated from another state's records is byte for byte identical to that state's map."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

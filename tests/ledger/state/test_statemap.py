@@ -1,7 +1,5 @@
 """The authenticated map, compared with a trivially simple reference implementation."""
 
-from __future__ import annotations
-
 import random
 from hashlib import sha256
 

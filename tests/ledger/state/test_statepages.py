@@ -1,7 +1,5 @@
 """Page hashes reveal the parts in which two states differ, and those parts' records turn one state into the other."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

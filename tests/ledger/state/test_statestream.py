@@ -1,7 +1,5 @@
 """A state built from a stream equals one built by updates, and invalid streams are refused."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

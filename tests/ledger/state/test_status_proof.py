@@ -1,7 +1,5 @@
 """Status proofs show a record's value or absence as of a cosigned checkpoint, never an older state."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The value cache always agrees with the state."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """Every record reads back as written or is reported as damaged, and stores in the old format are migrated."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

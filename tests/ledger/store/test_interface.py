@@ -1,7 +1,5 @@
 """Every store meets the interface's guarantees: key order, atomic batches and stable iteration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

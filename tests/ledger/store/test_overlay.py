@@ -1,7 +1,5 @@
 """An overlay reads as if its writes had been applied to the lower store, and `apply_overlay` applies them."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """A membership of two authorities with their registrars' keys, and helpers to test changes to it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """The extra cosigners that both authorities agree on, merged with the policy of any validators."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 import pytest

@@ -1,7 +1,5 @@
 """Checkpoints: three canonical lines, signed under the origin."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Cosignatures: the message of the specification, a time that is signed, and nothing moved from elsewhere."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._ledger.errors import Malformed, Misuse, Untrue

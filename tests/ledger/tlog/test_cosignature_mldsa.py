@@ -1,7 +1,5 @@
 """ML-DSA-44 cosignatures: the message of the specification, another implementation of FIPS 204, attacks."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from hashlib import sha256
 

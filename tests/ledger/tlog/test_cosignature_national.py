@@ -1,7 +1,5 @@
 """SM2 and GOST R 34.10-2012 cosign checkpoints: keys as notes write them, a policy that demands them, attacks."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from hashlib import sha256
 

@@ -1,7 +1,5 @@
 """The three kinds of entry are distinguishable, canonical, and refuse invalid values."""
 
-from __future__ import annotations
-
 import pickle
 import re
 from dataclasses import replace

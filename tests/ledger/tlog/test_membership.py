@@ -1,7 +1,5 @@
 """Membership documents: what a change says, who must have signed it, and every way to cheat with one."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The keys that sign membership changes: adding a deputy's key, and replacing a lost one."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._ledger.algorithms import ES256, PrivateKey

@@ -1,7 +1,5 @@
 """One proof for many leaves: against a tree that is computed whole, for every shape and every way to alter it."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from itertools import combinations
 

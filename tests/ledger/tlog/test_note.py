@@ -1,7 +1,5 @@
 """Signed notes: the published example, the canonical form, and tampering."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Policies: the grammar of tlog-policy line by line, quorums against a plain count, and forged checkpoints."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import combinations
 

@@ -1,7 +1,5 @@
 """An old policy is updated to the current validators only by changes that both authorities signed."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Proofs verify offline with a policy and a leaf, and with nothing changed anywhere in them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

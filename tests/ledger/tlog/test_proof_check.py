@@ -1,7 +1,5 @@
 """Every check of a proof is run and named, or reported as not reached."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._ledger.tlog.proof_check import ProofReport, Verdict, check_proof

@@ -1,7 +1,5 @@
 """Transparent statements: the statement as stored in the log, with receipts that are valid only for it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from hashlib import sha256
 from typing import Any

@@ -1,7 +1,5 @@
 """Recovery of an authority that lost all its validators: what both registrars can sign, and what they cannot."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._ledger.errors import Untrue

@@ -1,7 +1,5 @@
 """Paths and bundles of C2SP tlog-tiles: the specification's examples, and the canonical form."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The trust file: its format, its updates, and which period vouches for what."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Each run is a forked process in a folder of its own. It can reach nothing but a 
 and can neither listen nor start other programs.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """Commands that write several files write all or none, so that they can be run again."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace

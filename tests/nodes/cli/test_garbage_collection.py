@@ -1,7 +1,5 @@
 """How the command line tunes the garbage collector. Each case has its own process, because the settings are global."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Hand-edited input files give the same result as clean ones, or an error with the line."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

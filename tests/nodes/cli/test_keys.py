@@ -1,7 +1,5 @@
 """`comity keys`, and keys in hardware wherever a command takes one."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

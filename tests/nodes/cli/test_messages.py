@@ -1,7 +1,5 @@
 """The commands' messages: suggested commands can be pasted, and errors name their cause."""
 
-from __future__ import annotations
-
 import datetime
 import shlex
 import ssl

@@ -1,7 +1,5 @@
 """Options that are only passed on must reach the code that uses them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

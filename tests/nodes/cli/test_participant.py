@@ -1,7 +1,5 @@
 """`comity enrol` signs the values of its options."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

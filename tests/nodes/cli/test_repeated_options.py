@@ -1,7 +1,5 @@
 """No option of any command silently drops a repeated value."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import click

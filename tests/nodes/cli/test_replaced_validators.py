@@ -1,7 +1,5 @@
 """Audits, mirrors and old policy files after all validators that they knew have been replaced."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

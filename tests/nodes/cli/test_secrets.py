@@ -1,7 +1,5 @@
 """No command prints or logs a password, a PIN or a private key that it was given."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """`comity declaration`, `comity movement` and `comity enrol --request`, on a ledger in memory."""
 
-from __future__ import annotations
-
 import hashlib
 
 import pytest

@@ -1,7 +1,5 @@
 """No command prints untrusted text to a terminal without escaping it."""
 
-from __future__ import annotations
-
 import errno
 import io
 import os

@@ -1,7 +1,5 @@
 """Configuration files: a typing error never becomes a default."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The configuration file of a lane: timing, and the weighbridge's settings."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Scenario timing without delays, for tests of the demo."""
 
-from __future__ import annotations
-
 from comity._nodes.demo.authoring.scenario import ScenarioTiming
 
 AT_ONCE = ScenarioTiming(departure_interval_ms=0, position_interval_ms=0)

@@ -1,7 +1,5 @@
 """The demo's outage: which devices can learn which authority is missing, and which ones the check waits for."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

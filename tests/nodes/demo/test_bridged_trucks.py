@@ -1,7 +1,5 @@
 """A truck of the demonstration that signs nothing: `comity bridge` does, over a real broker and a real network."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

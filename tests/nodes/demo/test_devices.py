@@ -1,7 +1,5 @@
 """A device signs once, keeps what it signed, sends it in order until it is final, and the same bytes every time."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

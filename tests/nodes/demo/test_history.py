@@ -1,7 +1,5 @@
 """A network that begins with simulated history, and the operations behind the console's boards and downloads."""
 
-from __future__ import annotations
-
 import asyncio
 import csv
 import datetime

@@ -1,7 +1,5 @@
 """Trucks that only report positions: the real bridge code signs for them, against the real contracts."""
 
-from __future__ import annotations
-
 import itertools
 import time
 from collections.abc import Iterable, Iterator

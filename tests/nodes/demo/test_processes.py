@@ -1,7 +1,5 @@
 """Processes are started, killed and stopped by their ids; none is left behind, and none but ours is touched."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys

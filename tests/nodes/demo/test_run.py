@@ -1,7 +1,5 @@
 """A complete demo run: invalid options, the files that it leaves, and interruption."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

@@ -1,7 +1,5 @@
 """The whole shipped scenario, played by real devices against the real contracts, without a network."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The log of a shift: what happened, who decided, what was refused, and how it ended."""
 
-from __future__ import annotations
-
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import write_script

@@ -1,7 +1,5 @@
 """The traffic of `comity up` gives console visitors something to do."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Mapping
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """`comity up` follows its options, and its registrar enrols visitors also where the environment names a proxy."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import asynccontextmanager
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """However `comity up` is ended, and whenever, it leaves no server running. It also names a server that ends."""
 
-from __future__ import annotations
-
 import os
 import pty
 import signal

@@ -1,7 +1,5 @@
 """The state diagrams are complete and well-formed."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from xml.etree import ElementTree

@@ -1,7 +1,5 @@
 """The layout has no overlaps, directs edges by node order, and is deterministic."""
 
-from __future__ import annotations
-
 from itertools import combinations, pairwise
 
 from hypothesis import given, settings

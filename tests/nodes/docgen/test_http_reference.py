@@ -1,7 +1,5 @@
 """The HTTP reference matches the description of every route."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The contract reference matches the contracts' tables."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._nodes.docgen.pages import text

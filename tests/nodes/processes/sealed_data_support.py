@@ -1,7 +1,5 @@
 """A sample declaration and command helpers for tests of sealed data."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

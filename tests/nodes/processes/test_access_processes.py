@@ -1,7 +1,5 @@
 """Read access on a running network matches docs/reference/access.md, with real validators, gateways and sockets."""
 
-from __future__ import annotations
-
 import asyncio
 from difflib import unified_diff
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A custom contract on a real network: named in the genesis, executed by both sides, read, exported and audited."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from pathlib import Path

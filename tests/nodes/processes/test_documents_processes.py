@@ -1,7 +1,5 @@
 """On real processes: a PDF that is lodged at one gateway is copied by the other, and opened there by an officer."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -5,8 +5,6 @@ of both sides: ledgers, Raft logs, snapshots, attachments and their indexes, log
 before the erasure.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import gzip

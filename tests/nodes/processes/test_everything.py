@@ -1,7 +1,5 @@
 """The scenario `everything` covers every row of every transition table, in memory and in a real run."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator, Mapping

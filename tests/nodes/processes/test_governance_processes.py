@@ -4,8 +4,6 @@ It then checks that a new contract version applies to statements. The audited ar
 contract and of the legal basis.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A validator with keys in a hardware token cosigns with them, and waits and reports while the token is offline."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import urllib.error

@@ -3,8 +3,6 @@
 Each authority has one validator, so no other validator can hide a failure.
 """
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import secrets

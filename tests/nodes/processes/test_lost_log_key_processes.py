@@ -1,7 +1,5 @@
 """An authority loses all copies of its log key: the steps in docs/reference/keys.md, on real processes."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

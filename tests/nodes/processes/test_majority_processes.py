@@ -1,7 +1,5 @@
 """Three validators per side under a majority policy: the effect of losing one, and of losing two."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

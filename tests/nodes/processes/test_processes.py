@@ -1,7 +1,5 @@
 """Four real validator processes under failures. Tests that do not damage the network share one."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 import urllib.error

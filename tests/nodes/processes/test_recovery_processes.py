@@ -1,7 +1,5 @@
 """An authority loses all its validators: the page on repair, followed word for word against real processes."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Sealing, opening, disclosing and erasing, command by command, on a real network."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

@@ -3,8 +3,6 @@
 Elections and round trips are counted in `tests/simulation/test_border_link.py`, where a busy machine cannot cause any.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import secrets

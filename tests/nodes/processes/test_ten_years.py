@@ -1,7 +1,5 @@
 """Ten years of key changes on real processes. A verifier who has only the first day's trust file needs one update."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Members and keys change while a network is upgraded, and verifiers of both releases follow."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

@@ -4,8 +4,6 @@ The previous release's sources come from this repository's history. It creates t
 so the new release has to read real old data.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import subprocess

@@ -4,8 +4,6 @@ Both authorities agree in one proposal. The in-memory test covers every possible
 covers a few of each, with the manual's commands. Both audit the archive across the change.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import secrets

@@ -1,7 +1,5 @@
 """The files that a validator has beside its stores."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A validator touches the machine through its environment alone, or the simulator would not see all of it."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

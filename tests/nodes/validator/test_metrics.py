@@ -1,7 +1,5 @@
 """Every documented metric exists, and every metric is documented."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

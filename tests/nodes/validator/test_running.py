@@ -1,7 +1,5 @@
 """A stop signal is neither lost nor fatal while the process image is replaced."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import threading

@@ -1,7 +1,5 @@
 """Invariants of a complete validator, whatever its components are doing."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import threading

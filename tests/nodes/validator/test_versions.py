@@ -1,7 +1,5 @@
 """Protocol version negotiation: which version the network uses, and which validator must upgrade."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

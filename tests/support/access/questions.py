@@ -3,8 +3,6 @@
 `uncovered_handlers` lists operations without a request, and a test fails if there are any.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 All requests go over HTTP and gRPC, as those of participants do.
 """
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 import time

@@ -5,8 +5,6 @@ carrier. The truck broke down, and its goods crossed on a second one. Another mo
 contracts execute every statement, in memory or on a running network.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from hashlib import sha256
 from typing import Any, Protocol

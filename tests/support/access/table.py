@@ -3,8 +3,6 @@
 `python -m tests.tools.generated --write` writes it into docs/reference/access.md.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import re

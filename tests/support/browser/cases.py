@@ -1,7 +1,5 @@
 """Valid and tampered files of every kind that the verification page supports, with the results of `comity verify`."""
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Callable, Iterator

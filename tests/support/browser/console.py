@@ -1,7 +1,5 @@
 """Opens the console in the system's Chromium, through Playwright, and does what its users do."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Callable, Iterator

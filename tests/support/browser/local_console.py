@@ -8,8 +8,6 @@ def test_a_declarant_sees_their_declaration(computers):
         expect(page.locator("main")).to_contain_text(ucr)
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 from contextlib import contextmanager

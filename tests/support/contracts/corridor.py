@@ -4,8 +4,6 @@ A fake signature check only compares keys. The ledger's tests cover real signatu
 ones through the kernel.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Corridor files for tests."""
 
-from __future__ import annotations
-
 from comity._contracts.corridors.file import format_corridor_file, parse_corridor_file
 from comity._contracts.corridors.in_force import pilot_corridor
 from tests.support.paths import ROOT

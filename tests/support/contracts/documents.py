@@ -1,7 +1,5 @@
 """A ledger with governance, agencies on both sides, and short ways to issue documents and move goods."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Builds governance proposals for extra cosigners, and advances the ledger until one is in force."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.governance.extra_cosigners import fingerprint

@@ -1,7 +1,5 @@
 """Ledgers on which one party, or two together, sent far more statements than a certificate has room for."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import cache
 

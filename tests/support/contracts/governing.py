@@ -1,7 +1,5 @@
 """A test corridor with governance: two authorities, each with a deputy registrar, and helpers for proposals."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A large declaration: 999 items with long descriptions, as e-commerce and groupage have them."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

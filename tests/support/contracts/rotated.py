@@ -1,7 +1,5 @@
 """A ledger on which Kazakhstan's log key and CA are rotated, with real contracts and real signatures."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

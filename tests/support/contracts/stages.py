@@ -1,7 +1,5 @@
 """Ledgers in each state of each state machine, and a valid sender and payload for each event."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import cache

@@ -1,7 +1,5 @@
 """Deterministic histories of a declaration and a movement, signed by the test corridor's participants."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from functools import cache

@@ -1,7 +1,5 @@
 """A ledger with the newest version of every contract, at a time after the dates in the sample identifiers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._contracts.catalogue import newest_versions

@@ -1,7 +1,5 @@
 """JSON Schemas and movement scenarios for the EPCIS document tests."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jsonschema

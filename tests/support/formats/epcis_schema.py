@@ -4,8 +4,6 @@ It is neither a copy nor a replacement. It covers the four event types that desc
 is at least as strict about them as GS1's schema. `test_document` compares the two when GS1's is available.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 URI = {"type": "string", "pattern": r"^[A-Za-z][A-Za-z0-9+.-]*:\S+$"}

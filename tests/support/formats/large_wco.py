@@ -1,7 +1,5 @@
 """Builds WCO declarations with many goods items."""
 
-from __future__ import annotations
-
 from tests.support.formats.wco import LODGED, lodged
 
 ITEM = LODGED[LODGED.index("<GovernmentAgencyGoodsItem>") : LODGED.index("</GovernmentAgencyGoodsItem>") + 28]

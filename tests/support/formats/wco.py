@@ -1,7 +1,5 @@
 """A small sample WCO declaration (grain from Kazakhstan to China) that tests modify to make invalid ones."""
 
-from __future__ import annotations
-
 from tests.support.plugins.policy import REFERENCE_DATA
 
 DATA = REFERENCE_DATA / "wco"

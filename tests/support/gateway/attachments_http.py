@@ -1,7 +1,5 @@
 """Envelope keys, sample attachments and an upload helper for tests of the attachment routes."""
 
-from __future__ import annotations
-
 import hashlib
 
 import httpx

@@ -1,7 +1,5 @@
 """Participants, erasure statements and stored files for tests of the erasure routes."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -4,8 +4,6 @@ The validators of one network share a `FakeLedger`. Nothing is signed or execute
 can replace, determines each statement's outcome.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Builds state records of participants, declarations and movements without running a contract."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Sample UN/LOCODE and HS tables, and a declaration to check against them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 LOCODES = """\

@@ -16,8 +16,6 @@ checked against the ledger's time, not the wall clock.
         assert answer.status == 200
 """
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator

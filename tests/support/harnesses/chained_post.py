@@ -15,8 +15,6 @@ Its `book` is a `SignedChain`. `eventful_day` has a trip with every kind of step
         assert verify(certificate, POLICY).in_order == "yes"
 """
 
-from __future__ import annotations
-
 from functools import cache
 from types import SimpleNamespace
 

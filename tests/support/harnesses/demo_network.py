@@ -11,8 +11,6 @@ The tests in `tests/browser` get it as the fixture `corridor`, and real browsers
             assert corridor.record(trip)["state"] == "offered"
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Coroutine

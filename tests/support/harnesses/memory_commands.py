@@ -10,8 +10,6 @@ Import the fixture `gateway`. Its `ledger` is that post.
         assert gateway.sent[-1]["note"] == "clean"
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 from contextlib import nullcontext

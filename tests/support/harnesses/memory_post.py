@@ -15,8 +15,6 @@ Trips go from Kazakhstan's `GATE` to China's `FAR`. For the other direction, use
         assert post.say("start", KZ_SYSTEM, mrn) == "movement_transition_not_allowed"
 """
 
-from __future__ import annotations
-
 import copy
 import functools
 import itertools

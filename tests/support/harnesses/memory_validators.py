@@ -11,8 +11,6 @@ The test has all the private keys of their genesis.
         assert kazakh.chain.root == chinese.chain.root
 """
 
-from __future__ import annotations
-
 import secrets
 import time
 from concurrent.futures import ThreadPoolExecutor

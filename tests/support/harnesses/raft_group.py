@@ -13,8 +13,6 @@ Every message is delivered, unless a node is cut off.
         assert group.applied["c1"][-1].data == b"lodge"
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from comity._consensus import (

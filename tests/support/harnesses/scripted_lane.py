@@ -13,8 +13,6 @@ The contracts are real. Use `LaneOnContracts` for what a lane decides about truc
         assert lane.barrier.opened == 0
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -9,8 +9,6 @@ these fixtures.
         assert response.status_code == 401
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator

@@ -12,8 +12,6 @@ first versions. `ChainedPost` plays whole trips on such a chain.
         assert book.size == size + 2
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from functools import cache

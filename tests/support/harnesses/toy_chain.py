@@ -11,8 +11,6 @@ A registrar adds a participant and its key with `registry.enrol`, and takes the 
         assert checkpoint.size == 3  # the genesis, the statement and the block's record
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256

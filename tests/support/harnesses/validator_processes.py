@@ -13,8 +13,6 @@
             assert await all_final(network, "cn-gacc-1", [statement_id])
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

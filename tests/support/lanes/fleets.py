@@ -1,7 +1,5 @@
 """A test fleet with synthetic trucks, an in-memory gateway, and a real broker if mosquitto is installed."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

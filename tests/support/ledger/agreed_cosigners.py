@@ -1,7 +1,5 @@
 """Keys and policy lines for extra cosigners with GOST, SM2 and Ed25519 keys."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._ledger.tlog.cosignature import GostCosigner, Sm2Cosigner

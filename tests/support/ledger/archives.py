@@ -1,7 +1,5 @@
 """Writes archives directly from a list of entries, so that tests can give an auditor forged ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from hashlib import sha256
 from pathlib import Path

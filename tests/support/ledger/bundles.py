@@ -1,7 +1,5 @@
 """Logs that each misbehave in one way, and the resulting evidence bundles."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

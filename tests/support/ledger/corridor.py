@@ -1,7 +1,5 @@
 """Deterministic keys, policies and a small log of two authorities, shared by the format tests."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._ledger import merkle

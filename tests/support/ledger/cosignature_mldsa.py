@@ -1,7 +1,5 @@
 """ML-DSA cosigners, a policy that requires them, and a builder for cosigned notes."""
 
-from __future__ import annotations
-
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.cosignature import (
     MlDsaCosigner,

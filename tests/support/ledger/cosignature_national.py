@@ -1,7 +1,5 @@
 """SM2 and GOST cosigners, and a policy that requires them."""
 
-from __future__ import annotations
-
 from comity._ledger.tlog.cosignature import (
     GostCosigner,
     Sm2Cosigner,

@@ -1,7 +1,5 @@
 """A log whose genesis validators have all been replaced, through changes that both registrars signed."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, field
 

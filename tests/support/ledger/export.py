@@ -1,7 +1,5 @@
 """Collects the files of an exported archive for comparison."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

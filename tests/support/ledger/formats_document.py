@@ -1,7 +1,5 @@
 """Builds the example records, receipts and proofs shown in docs/reference/formats.md."""
 
-from __future__ import annotations
-
 from comity._contracts.proofs import crossing_pass
 from comity._contracts.registry.record import EnrolledKey, Participant, participant_key
 from comity._ledger import merkle

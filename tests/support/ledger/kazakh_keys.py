@@ -1,7 +1,5 @@
 """Key files laid out as public implementations describe those of Kazakhstan's national CA. None is a real one."""
 
-from __future__ import annotations
-
 import hmac
 
 from asn1crypto import core, pkcs12

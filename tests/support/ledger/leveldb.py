@@ -1,7 +1,5 @@
 """Finds and damages the files of a LevelDB store."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

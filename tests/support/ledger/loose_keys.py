@@ -1,7 +1,5 @@
 """COSE_Keys in the non-canonical encoding that earlier releases accepted: `true` in place of 1."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._ledger.algorithms import PublicKey

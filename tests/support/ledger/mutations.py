@@ -1,7 +1,5 @@
 """Deterministic mutations of a file: altered bytes, truncations, and duplicated or omitted parts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from random import Random
 

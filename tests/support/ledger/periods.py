@@ -1,7 +1,5 @@
 """A ledger in memory whose validators and log keys are replaced, with its trust file and files of every period."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Log and witness keys, a policy and a proof builder for tests of proof verification."""
 
-from __future__ import annotations
-
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.merkle import leaf_hash, node_hash
 from comity._ledger.statement import sign_statement

@@ -1,7 +1,5 @@
 """A snapshot as a list of pieces, and a receiver that takes such a list: for tests that alter pieces on the way."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Pairs of a held and an offered trust file, with the code of the refusal. Both verifiers judge them."""
 
-from __future__ import annotations
-
 import copy
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """Writes long archives of generated crossings."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """A validator's execution and storage, without Raft or a network."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Declarations of about 25 kB, the load that fills a slow link."""
 
-from __future__ import annotations
-
 import base64
 from hashlib import shake_256
 from typing import Any

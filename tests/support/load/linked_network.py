@@ -1,7 +1,5 @@
 """Validators and gateways of one release as real processes, whose two sides can be joined by a slow link."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -5,8 +5,6 @@ network's real keys. No contract is executed, so the records are synthetic and t
 Opening, copying and serving a ledger depend on neither.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from hashlib import sha256

@@ -4,8 +4,6 @@ Reports microseconds per statement for a part of the workload, executed in block
 temporary LevelDB store. The phases and their order match a validator's, but run in one thread without waiting.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 import time

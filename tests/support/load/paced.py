@@ -4,8 +4,6 @@ Latency is measured from a request's *scheduled* time, so a stall in the network
 shows in every request that it delays.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -4,8 +4,6 @@ Each node logs to its own file in the run's directory. If a node exits early, th
 log, because the figures would be invalid.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

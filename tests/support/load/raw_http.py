@@ -4,8 +4,6 @@ A general-purpose client uses about as much CPU per request as the gateway under
 one sends one request at a time and supports no redirects, chunked requests or TLS.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The real sender and receiver run in this process, without gRPC or pauses, so pro
 Bytes are those of the messages, before compression. The look-up index, which is built afterwards, is not included.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncGenerator

@@ -1,7 +1,5 @@
 """The size of the network that a benchmark or the chaos test runs, and the option that chooses it."""
 
-from __future__ import annotations
-
 import argparse
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Lifts the per-participant and per-address limits, since a load generator uses a few identities for many users."""
 
-from __future__ import annotations
-
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 
 # Lines for a validator's `[tuning]`.

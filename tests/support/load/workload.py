@@ -9,8 +9,6 @@ Order matters only within a lane. A *round* is one statement of every lane. `to_
 to different points of a pass, so that every round has a busy post's mix of statement kinds.
 """
 
-from __future__ import annotations
-
 import hashlib
 import multiprocessing
 import os

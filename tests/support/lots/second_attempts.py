@@ -3,8 +3,6 @@
 China refuses loads, not trucks. Kazakhstan's officers and the exporter try whatever the ledger accepts.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """What is true of a year's exports, imports, documents and trucks. It imports nothing of Comity."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 IN_FORCE = ("declared", "examined", "released")

@@ -1,7 +1,5 @@
 """Extracts commands from the manual, and starts the nodes on which tests run them."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import subprocess

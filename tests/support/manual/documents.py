@@ -1,7 +1,5 @@
 """Computes the anchors of a Markdown page's headings, as GitHub does, and counts its words."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from pathlib import Path

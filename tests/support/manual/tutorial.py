@@ -1,7 +1,5 @@
 """Follows the tutorial or a guide as a reader does: `comity up` in one terminal, and the commands in another."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """The participants of the contract tests' corridor, on a real network."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 import time

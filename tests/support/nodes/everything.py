@@ -1,7 +1,5 @@
 """Runs the demo's scenarios against the contracts in simulated time."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

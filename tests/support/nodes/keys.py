@@ -1,7 +1,5 @@
 """Finds out which keys a loader knows, whether a dataclass declares them or the loader reads them itself."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

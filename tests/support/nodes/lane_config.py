@@ -1,7 +1,5 @@
 """A sample lane configuration and a helper that writes it to a file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 LANE = """

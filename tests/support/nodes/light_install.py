@@ -1,7 +1,5 @@
 """Runs the command line in a subprocess where the optional extras cannot be imported."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

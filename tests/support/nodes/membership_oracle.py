@@ -3,8 +3,6 @@
 A role is `voter of X`, `witness` or `learner`. A membership is one such dictionary, or two while it is joint.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from itertools import combinations

@@ -1,7 +1,5 @@
 """An in-memory ledger that runs the real contracts, one statement per block, for testing the demo's stories."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

@@ -1,7 +1,5 @@
 """In-memory founding parts of authorities, including one with public test keys for a golden file."""
 
-from __future__ import annotations
-
 import datetime
 from functools import cache
 

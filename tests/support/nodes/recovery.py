@@ -1,7 +1,5 @@
 """Builds the membership change that recovers an authority's lost validators."""
 
-from __future__ import annotations
-
 from comity._consensus import (
     ChangeAction,
     ChangeStep,

@@ -7,8 +7,6 @@ drops looks healthy to both ends. It runs in a thread of its own.
         link.connect(network)  # before the validators start
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

@@ -1,7 +1,5 @@
 """A ledger with list indexes, for tests of listing records."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The name and keys of the third-party witness used in interoperability tests."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from comity._ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, encode_base64, format_vkey

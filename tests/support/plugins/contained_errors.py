@@ -4,8 +4,6 @@ In service, an error costs one statement or record (`contracts.kernel.containmen
 it is raised instead, unless the code runs inside `expected`. Servers in other processes are checked by their logs.
 """
 
-from __future__ import annotations
-
 import json
 from contextlib import contextmanager
 

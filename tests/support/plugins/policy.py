@@ -1,7 +1,5 @@
 """A pytest plugin that decides which tests may be skipped."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A short ledger over the contract tests' corridor, and the proofs that its validators would serve."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping
 from dataclasses import replace

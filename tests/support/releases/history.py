@@ -1,7 +1,5 @@
 """The releases of Comity, and a way to run the code of one from the Git history."""
 
-from __future__ import annotations
-
 import io
 import os
 import shutil

@@ -4,8 +4,6 @@ Dependencies are linked from the test environment instead of downloaded, and onl
 that needs more than its extra fails here, as it would for a user.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import sysconfig

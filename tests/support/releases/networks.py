@@ -1,7 +1,5 @@
 """Running an earlier release from the history of this checkout."""
 
-from __future__ import annotations
-
 import compileall
 import io
 import json

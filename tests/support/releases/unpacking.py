@@ -1,7 +1,5 @@
 """Extracts the sources of an earlier commit, so that they run on the present libraries."""
 
-from __future__ import annotations
-
 import os
 import tarfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Drivers for the posts of plate cameras. Each has its own module, whose `read` raises Unreadable."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What a plate camera reports about one vehicle."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 # A post has up to three pictures, possibly in base64.

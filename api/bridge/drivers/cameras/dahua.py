@@ -3,8 +3,6 @@
 The camera also posts `KeepAlive` and `DeviceInfo`, which have no `Picture`.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 from contextlib import suppress

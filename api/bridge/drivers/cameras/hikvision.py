@@ -1,7 +1,5 @@
 """Hikvision's ISAPI event ("HTTP listening"): an XML `EventNotificationAlert`, alone or multipart with its pictures."""
 
-from __future__ import annotations
-
 from xml.etree import ElementTree
 
 from comity._api.bridge.drivers.bodies import JPEG_START, multipart_parts, parse_xml

@@ -1,7 +1,5 @@
 """Drivers for weighbridge indicators that send a serial format, carried over TCP."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import partial

@@ -3,8 +3,6 @@
 ST is stable, US unstable and OL overload. GS is the gross mass, NT the net mass and TR the tare.
 """
 
-from __future__ import annotations
-
 import re
 
 from comity._api.bridge.drivers.indicators.driver import OUT_OF_RANGE, Driver, Weighing, parse_mass_g

@@ -5,8 +5,6 @@ and a byte of lamps, which are binary and may equal a line ending. Then come a c
 or a byte of relays, the unit, and CR LF.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

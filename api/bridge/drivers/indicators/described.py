@@ -25,8 +25,6 @@ If the frame has no `{unit}`, set `weighbridge.unit`. A frame with an unknown wo
 mass.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

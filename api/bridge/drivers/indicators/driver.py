@@ -1,7 +1,5 @@
 """The interface of an indicator's driver, and the number formats that drivers share."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from decimal import Decimal

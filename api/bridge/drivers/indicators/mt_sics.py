@@ -5,8 +5,6 @@ driver also asks for the tare: `TA` gets `TA A 15000 kg`. A tare counts only if 
 mass was read.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Source: the library TensoMLib. A frame is FF, an address, a command, its data, a
 every FF. The answer to C3 has the gross mass in three BCD bytes, lowest first, and a status byte.
 """
 
-from __future__ import annotations
-
 import re
 
 from comity._api.bridge.drivers.indicators.driver import GRAMS, OUT_OF_RANGE, Driver, Weighing

@@ -5,8 +5,6 @@ status bytes A, B and C, six digits of the displayed mass, six of the tare, CR, 
 form has no tare.
 """
 
-from __future__ import annotations
-
 import re
 
 from comity._api.bridge.drivers.indicators.driver import OUT_OF_RANGE, Driver, Weighing

@@ -1,7 +1,5 @@
 """Closes an alarm on an officer's order: the named truck is held, its trips get the finding, and nobody is freed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._api.bridge.lane.core import alarms, suspicions

@@ -1,7 +1,5 @@
 """Says which trucks the answer of another system may be about, if its plate is missing or misread."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from comity._api.bridge.lane.core.context import LaneContext

@@ -14,8 +14,6 @@ the lane, or after `return_s` (900) seconds if it has not returned. If its case 
 reads it again where it stands, at the earliest 20 seconds after sending it aside.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

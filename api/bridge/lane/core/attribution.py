@@ -27,8 +27,6 @@ If the lane knows which truck it has, and only some readings belong to a neighbo
   plate as unread.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import Final

@@ -1,7 +1,5 @@
 """What the parts of the core share while they handle one event."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 

@@ -33,8 +33,6 @@ Sometimes a border lane signs for a truck that then does not pass. The lane
 truck, or the truck has been out of the lane for `patience_s`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Final, cast
 

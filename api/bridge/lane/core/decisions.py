@@ -39,8 +39,6 @@ officer, except in these cases:
 - Either side's customs, or a yard of the lane's side, have read the number earlier.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 from enum import Enum, auto

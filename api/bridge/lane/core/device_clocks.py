@@ -12,8 +12,6 @@ If a clock is set back, the device's messages seem late until two of them, at le
 difference.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 LATE_MS: Final = 15_000

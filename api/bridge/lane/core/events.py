@@ -1,7 +1,5 @@
 """What the core asks of the shell, and what the shell tells the core."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from enum import Enum, auto
 from typing import Literal, NamedTuple, cast

@@ -11,8 +11,6 @@ If no movement has a majority, the lane signs nothing, and calls an officer to
 unless exactly one of them has been weighed in or loaded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -21,8 +21,6 @@ gateway has failed, the truck stays, because the next one would fare no better. 
 reverse, because the lane cannot see the queue behind.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Binds a visit to its movement, by the same rules online and offline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Final, cast

@@ -3,8 +3,6 @@
 A lane goes by it where it has no clearance to look at: for a pass that a truck shows, and for a truck that has left.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final

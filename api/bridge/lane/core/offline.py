@@ -31,8 +31,6 @@ then show its own pass, on which the movement is in the state that this lane exp
 only the plate, containers and seals.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Judges the waiting vehicle by the ledger: finds its record, signs what is due, and asks for the proof."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What a lane's devices have read, whatever their protocols."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final

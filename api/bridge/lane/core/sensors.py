@@ -11,8 +11,6 @@ The lane never corrects a scale's or a sensor's readings. It reports these fault
   off and on again.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

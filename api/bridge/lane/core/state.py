@@ -1,7 +1,5 @@
 """All that a lane remembers across a restart. The shell saves it in one write. A new field needs a default."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """Builds the payloads in which a lane says all that it saw, and what it could not read."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Final

@@ -5,8 +5,6 @@ begins with as much as the lane knows of the truck. Once it fits a movement, the
 which ends when the record has the finding. `TRANSITIONS` has every change of stage, and a missing key is a bug.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum, auto

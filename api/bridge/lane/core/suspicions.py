@@ -15,8 +15,6 @@ may have set off [an alarm](#an-open-alarm), and cancels any earlier `yes` that 
 Only an officer's answer ends that finding, even after a later `yes`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from operator import attrgetter

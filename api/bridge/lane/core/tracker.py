@@ -23,8 +23,6 @@
   does not stand properly on the scale.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from typing import Final, cast

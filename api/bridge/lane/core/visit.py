@@ -1,7 +1,5 @@
 """What a lane knows of one vehicle's stay. `visit_table` says when a visit begins and ends."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal, NamedTuple

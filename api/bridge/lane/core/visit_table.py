@@ -23,8 +23,6 @@ does nothing until one reads the truck again, or an officer identifies it. If th
 plate, however similar, a new visit begins. Otherwise the visit keeps its readings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum, auto
 from typing import Final

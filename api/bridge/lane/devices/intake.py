@@ -3,8 +3,6 @@
 A device gets its response only after the reading is on disk. If a reading is unusable, the response gives the reason.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -8,8 +8,6 @@ oldest connection of the address that has the most, so a flood displaces only it
 and a visit keeps 64 identifiers of each kind.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from starlette.exceptions import HTTPException

@@ -40,8 +40,6 @@ like an empty lane.
 A mapped reader's HTTP requests are answered with 200, instead of 204.
 """
 
-from __future__ import annotations
-
 import base64
 import datetime
 from collections.abc import Mapping

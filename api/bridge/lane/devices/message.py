@@ -31,8 +31,6 @@ Every driver turns what its device sends into this message. Your own adapter can
 hide a broken seal. A seal whose state is not understood counts as unread for the whole visit.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from comity._api.bridge.lane.core.readings import ANSWERS, INTACT, PRESENCES, DeviceReading

@@ -23,8 +23,6 @@ The entry signal is a light or a barrier before the scale. It must admit a truck
 the next one out of the cameras' view. Comity does not operate it, so the site's own controller must.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from enum import Enum

@@ -1,7 +1,5 @@
 """Drives a lane's barriers, sign and trigger, and tells the officers when their commands go wrong."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

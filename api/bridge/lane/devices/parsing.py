@@ -4,8 +4,6 @@ An identifier may have any usual spelling (`contracts.kernel.identify`); anythin
 entries in a list are skipped, because a seal reader also picks up the tags on pallets.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import re

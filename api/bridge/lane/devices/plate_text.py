@@ -1,7 +1,5 @@
 """Cleans a camera's text, and guesses the country under which a plate is shown while no movement fits it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The alarms that were closed on a lane's own machine. Each is a file, which needs no network and stays as a record."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from pydantic import BaseModel, ValidationError

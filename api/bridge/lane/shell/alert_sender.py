@@ -1,7 +1,5 @@
 """Keeps the officers' queue equal to a lane's alerts."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Final

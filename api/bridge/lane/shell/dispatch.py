@@ -20,8 +20,6 @@ If your broker restricts client ids, allow the lane's id with the endings `-disp
 The lane uses these for separate connections, so that nothing delays the barrier's command.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable

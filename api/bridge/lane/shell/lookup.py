@@ -1,7 +1,5 @@
 """Fetches the records that the core asks for. Its functions raise ClientError."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Sequence
 from contextlib import suppress

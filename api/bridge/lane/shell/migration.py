@@ -1,7 +1,5 @@
 """Reads the separate files in which lanes of formats up to 7 kept their state. Its functions raise OSError."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Callable, Mapping

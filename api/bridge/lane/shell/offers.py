@@ -3,8 +3,6 @@
 The receiver verifies signatures, so the connection needs no authentication.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from pathlib import Path

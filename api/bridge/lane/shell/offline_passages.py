@@ -3,8 +3,6 @@
 The log survives a power cut. People read the file and may save it from an editor, so parsing tolerates changed lines.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Iterator, Mapping

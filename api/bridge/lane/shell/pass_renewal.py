@@ -1,7 +1,5 @@
 """Fetches and renews the passes of the trucks that a border lane expects, while the ledger can be reached."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any, Final

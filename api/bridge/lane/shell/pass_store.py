@@ -1,7 +1,5 @@
 """Keeps on disk what a border lane needs in an outage. Each change is durable before it is used."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import asdict, dataclass, fields, replace

@@ -1,7 +1,5 @@
 """Verifies the passes and offers by which a lane decides in an outage."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any, Final, cast

@@ -1,7 +1,5 @@
 """Stores the newest `PICTURES_MAX` photos of a lane's camera, until a statement takes one into the outbox."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path

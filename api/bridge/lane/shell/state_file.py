@@ -1,7 +1,5 @@
 """Keeps the core's state in `state.json`, in a lane's data."""
 
-from __future__ import annotations
-
 import errno
 import json
 from collections.abc import Callable

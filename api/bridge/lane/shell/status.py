@@ -1,7 +1,5 @@
 """Reports a lane's state to each of its gateways, and fetches the officers' orders and holds from all of them."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Collection, Mapping, Sequence

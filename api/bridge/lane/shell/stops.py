@@ -1,7 +1,5 @@
 """The trucks that an officer has stopped at a lane. Each is a file, which needs no network and survives a restart."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from urllib.parse import quote, unquote
 

@@ -4,8 +4,6 @@ So a lane that goes back to an earlier release still stops its suspects. Bad dat
 TypeError.
 """
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Finds the goods that a crossing certificate proves, and makes the document that cites them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

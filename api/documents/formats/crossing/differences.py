@@ -1,7 +1,5 @@
 """Warns of what gateways and verifiers will report, by their rules, before the onward declaration is lodged."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any

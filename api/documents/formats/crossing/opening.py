@@ -1,7 +1,5 @@
 """Opens the earlier declaration as far as its holder's files allow. A file of another declaration is refused."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """Turns a crossing certificate into the onward declaration: the same goods, in transit from where they arrived."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from decimal import Decimal
 

@@ -1,7 +1,5 @@
 """The elements of `DecMessage`, in the order of the form in use since August 2018. Misspellings are the form's own."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 ROOT = "DecMessage"

@@ -1,7 +1,5 @@
 """The elements of an import `DecMessage` that an importer's profile may fill."""
 
-from __future__ import annotations
-
 from comity._api.documents.formats import xml
 from comity._api.documents.formats.decmessage.form import CHINA
 from comity._api.documents.formats.decmessage.reader import drop_unfilled, only_message

@@ -15,8 +15,6 @@ Files of before August 2018 lack the foreign party. Give it with `--set consigne
 import.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from decimal import Decimal

@@ -12,8 +12,6 @@ In the code table `cn-receipts` below, receipts in the rows `none` and `failure`
 code such as `S`, on which the public lists disagree.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 

@@ -11,8 +11,6 @@ own. It also leaves out the Incoterms DAP and FCA and the currency tenge, which 
 delete the UCR from the element `NoteS`, because it links the import to its export.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from decimal import ROUND_HALF_UP, Decimal

@@ -5,8 +5,6 @@ tracked. From `escort` 4, the state, custody, amendments and confirmed findings 
 from the timeline in the movement's record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

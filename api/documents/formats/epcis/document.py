@@ -29,8 +29,6 @@ Comity's `eventID` matches the examples that the authors of the hash algorithm p
 1.9.3, sorts some lists differently, and so computes another id for events with those lists.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from typing import Any, cast

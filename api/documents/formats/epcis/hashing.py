@@ -9,8 +9,6 @@ list of sensor elements has no name of its own. GS1 keys that would need convers
 inside standard fields, are refused. Comity's events have neither.
 """
 
-from __future__ import annotations
-
 import datetime
 import hashlib
 from collections.abc import Mapping, Sequence

@@ -12,8 +12,6 @@ The table gives each event's ordinary disposition, which changes in these cases:
 - A held truck is never `in_transit`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 OBSERVE, ADD, DELETE = "OBSERVE", "ADD", "DELETE"

@@ -1,7 +1,5 @@
 """Formats identifiers, positions and times as the URIs and strings that EPCIS requires."""
 
-from __future__ import annotations
-
 import datetime
 from urllib.parse import quote
 

@@ -25,8 +25,6 @@ other keys are elements of the national form, with the values to fill in.
   the form's script, and extends the first digits of a tariff code.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

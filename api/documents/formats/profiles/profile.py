@@ -1,7 +1,5 @@
 """What a profile holds, and the facts of a consignment by which its sections are chosen."""
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Reads an R.048 transit declaration into the model. Parties, goods items and documents are read as in R.055."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from comity._api.documents.formats import xml

@@ -1,7 +1,5 @@
 """The forms of declaration numbers in the member states for which they are confirmed."""
 
-from __future__ import annotations
-
 import re
 
 from comity._api.documents.formats.interface import NumberForm

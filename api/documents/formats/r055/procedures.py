@@ -22,8 +22,6 @@ To record an unknown procedure, add it to [your copy of the table](#code-tables)
 and record the file again with `--amend`. An officer can also say what it means in the console.
 """
 
-from __future__ import annotations
-
 from comity._api.documents.formats.codes import CodeTable, CodeTables
 from comity._api.documents.formats.countries import COUNTRY_CODES
 from comity._api.documents.formats.interface import NationalProcedure

@@ -1,7 +1,5 @@
 """The elements of an R.055 import that an importer's profile may fill."""
 
-from __future__ import annotations
-
 from functools import reduce
 
 from comity._api.documents.formats import xml

@@ -1,7 +1,5 @@
 """Reads an R.055 goods declaration into the model."""
 
-from __future__ import annotations
-
 import copy
 from decimal import Decimal
 

@@ -1,7 +1,5 @@
 """Facts of the R.055 schema that reader and writer share."""
 
-from __future__ import annotations
-
 NAMESPACE_PREFIX = "urn:EEC:R:055:GoodsDeclaration:v"
 READ_VERSIONS = ("1.0.0", "1.1.0", "1.2.0")
 # For each version, those of the common data model and of the customs one.

@@ -1,7 +1,5 @@
 """Builds an R.055 document, and lists the elements that could not be filled."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

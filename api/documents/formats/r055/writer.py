@@ -5,8 +5,6 @@ the facts about the goods, and leaves out that country's procedure, offices, cus
 The importer's profile may supply its own.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 import uuid

@@ -4,8 +4,6 @@ Only what a border needs goes onto the ledger: number, dates, goods and mass. Pa
 in the file, which is attached sealed. The certificate may be wrapped, as in a SOAP response.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from decimal import Decimal

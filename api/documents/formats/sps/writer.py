@@ -4,8 +4,6 @@ It has what the ledger knows. Parties and treatments are only in the sealed orig
 empty, as an ePhyto has them when they are unknown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any

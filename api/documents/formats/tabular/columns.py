@@ -1,7 +1,5 @@
 """Proposes what each column holds, from its heading and from the products and sums of the sheet."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace

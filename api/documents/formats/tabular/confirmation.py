@@ -1,7 +1,5 @@
 """Decides whether a layout needs the user's confirmation, and what is kept of one for the supplier's next file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from decimal import Decimal
 from typing import Any

@@ -26,8 +26,6 @@ A few Chinese words in GBK, such as 毛毯, are also valid UTF-8. If a file has 
 workbook.
 """
 
-from __future__ import annotations
-
 import csv
 import re
 from collections.abc import Callable, Iterator

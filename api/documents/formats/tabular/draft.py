@@ -1,7 +1,5 @@
 """Drafts a mapping for a spreadsheet, for the user to edit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The cells of a sheet, whether it came from a workbook or from CSV, and the limits on their number."""
 
-from __future__ import annotations
-
 import enum
 import re
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ What has no label is not guessed, except a container number with its check digit
 model-written.
 """
 
-from __future__ import annotations
-
 import datetime
 import re
 from collections.abc import Collection, Iterator

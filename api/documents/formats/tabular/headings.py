@@ -1,7 +1,5 @@
 """Finds the heading rows of a sheet, and holds what is decided about its table."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress

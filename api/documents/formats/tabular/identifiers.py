@@ -17,8 +17,6 @@ An item's name or specification is refused in the same forms, unless it is a dat
 only left out, with a warning, because it is never declared.
 """
 
-from __future__ import annotations
-
 import re
 
 from comity._api.documents.formats.tabular.grid import Cell, Kind

@@ -1,7 +1,5 @@
 """Doubts a description or a party that looks like a label of the form. The words are model-written."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Sequence
 

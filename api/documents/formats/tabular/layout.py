@@ -1,7 +1,5 @@
 """Where the parts of a consignment are in a sheet. Reading follows a layout, whoever proposed or changed it."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ The evidence is the text above the table. The party's name stands in it as it di
 the same label. If the sheet did not have the name then, all of the text is unchanged, apart from numbers and dates.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Reads the values of one goods table as its layout says: a line for each item, and the sums of its columns."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field

@@ -40,8 +40,6 @@ once, draft the file with `--write-mapping`.
   what the sheet looked like when you answered (`basis`, `confirmed`).
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import unicodedata

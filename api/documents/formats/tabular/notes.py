@@ -3,8 +3,6 @@
 Such a statement is used, agrees with the table, or becomes a question. The patterns are model-written.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Reads numbers and tariff codes as people and spreadsheets spell them. Raises UnparsableInput instead of guessing."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable

@@ -3,8 +3,6 @@
 The format repeats rows and cells by a count, usually to the sheet's very end. Only cells with a value are expanded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from io import BytesIO
 from typing import Any

@@ -1,7 +1,5 @@
 """Finds, among several files, the packing lists that complete an invoice."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 

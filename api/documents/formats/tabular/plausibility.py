@@ -1,7 +1,5 @@
 """Checks the masses that were read against what trucks and packages can hold, whatever the headings said."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal

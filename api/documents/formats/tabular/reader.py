@@ -60,8 +60,6 @@ A file has at most 16 MiB and 999 items. Oversized or highly compressed workbook
 Save these as plain `.xlsx` first: `.xlsb`, workbooks with a password, and web pages or XML that are named `.xls`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 A row that fits two readings gets the likelier one and a doubt, unless the table's last total decides between them.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect
 from collections import Counter

@@ -32,8 +32,6 @@ Each way of importing keeps the answers differently:
   next time as `answer=saved.KEY=VALUE`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Makes one declaration of the tables of a file. Sheets are joined by the same rules as files, in `combining`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._api.documents.formats.combining import append_list, combine

@@ -1,7 +1,5 @@
 """The fields that a supplier's sheets lack, and that stay the same from one consignment to the next."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -4,8 +4,6 @@ A product is its article, or else its name, together with its specification. A c
 out the specification, if the file has only one for that name. It is saved with it, so it never serves another.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections import defaultdict

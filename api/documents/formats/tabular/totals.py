@@ -1,7 +1,5 @@
 """Adds up a column, and checks its total rows against the items."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from comity._api.documents.formats.model import plain

@@ -1,7 +1,5 @@
 """Looks up units of quantity and countries, also in cells that name them in two languages."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Describes a sheet as a grid with its layout, for the console and the command to show."""
 
-from __future__ import annotations
-
 from itertools import groupby
 from typing import Any
 

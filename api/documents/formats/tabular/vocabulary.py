@@ -3,8 +3,6 @@
 The word lists, here and in the folder `codes`, are model-written.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable

@@ -5,8 +5,6 @@ file could fill the memory. It also shows either a formula or its result, never 
 therefore drives openpyxl's parsers itself. They yield only the cells that the file has.
 """
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Iterator

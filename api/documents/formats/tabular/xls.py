@@ -4,8 +4,6 @@ xlrd would keep every position up to a sheet's last cell, so a small file could 
 a sheet that passes each cell on instead.
 """
 
-from __future__ import annotations
-
 from io import StringIO
 from typing import Any
 

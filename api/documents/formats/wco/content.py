@@ -4,8 +4,6 @@ Masses and amounts are exact. Conflicting values for a single-valued field are r
 chosen.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import Any

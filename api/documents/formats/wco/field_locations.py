@@ -4,8 +4,6 @@ All paths of the same rank must have the same value. A lower rank is used only i
 collects the values of all its paths, without duplicates.
 """
 
-from __future__ import annotations
-
 ITEM = "GoodsShipment/GovernmentAgencyGoodsItem"
 CONSIGNMENT = "GoodsShipment/Consignment"
 

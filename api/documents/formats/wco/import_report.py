@@ -4,8 +4,6 @@ Each value appears once, in document order. Its disposition is one that the mapp
 If the payload has no field for a value, the report gives the reason.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
 from typing import Any

@@ -22,8 +22,6 @@ column, and prevents signing.
   Nothing external is read, except your own schemas with `--xsd FOLDER` (extra `wco`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any

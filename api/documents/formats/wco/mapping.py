@@ -18,8 +18,6 @@ attribute. One that ends in `/…` matches everything below it. The report says 
 | `fault` | is invalid |
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import StrEnum

@@ -17,8 +17,6 @@ The WCO profile has no status code for the partner's recognition, so read that f
 It also has none for a refusal after acceptance, so that is exported with the code of a rejection.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

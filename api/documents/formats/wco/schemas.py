@@ -4,8 +4,6 @@ The schemas, and everything that they import, come from the given folder. Any ot
 error and is never fetched. `api.documents.formats.wco.xml_reader` has read the document first, so it has no DTD.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote, unquote

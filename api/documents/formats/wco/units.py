@@ -1,7 +1,5 @@
 """Converts masses and amounts of WCO documents to the ledger's units: whole grams and exact decimals, no floats."""
 
-from __future__ import annotations
-
 import re
 
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS

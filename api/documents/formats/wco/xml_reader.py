@@ -10,8 +10,6 @@ Python's expat, which has a smaller attack surface than lxml. This module does n
 against a schema.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -19,8 +19,6 @@ takes statements that name no files, so `/readyz` stays at 200. After a failover
   Until they finish, `comity erase` may get 503.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Tells a running PostgreSQL database from its copies, which have the same rows and are paired with the same bucket."""
 
-from __future__ import annotations
-
 import hashlib
 
 from comity._api.gateway.files.storage.interfaces import Database

@@ -1,7 +1,5 @@
 """Digests of the chunks of verified files, so that a later part is verified without reading the whole file again."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import OrderedDict
 from threading import Lock

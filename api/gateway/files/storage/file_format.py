@@ -1,7 +1,5 @@
 """The stored form of an attachment: a header with its kind, sender and time, a hash of these, and the content."""
 
-from __future__ import annotations
-
 import hashlib
 from dataclasses import dataclass
 from typing import cast

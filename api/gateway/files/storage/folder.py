@@ -1,7 +1,5 @@
 """A `BlobStore` in a folder that one process owns. Files are written under another name, synced, and then renamed."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import shutil

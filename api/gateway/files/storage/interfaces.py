@@ -1,7 +1,5 @@
 """The two interfaces behind which a gateway's state is stored. Calls block, are thread-safe, and raise OSError."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from errno import EBUSY, EHOSTUNREACH

@@ -10,8 +10,6 @@ writes them again under a higher generation. Every other database then finds the
 provided that a listing shows every write that has finished.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

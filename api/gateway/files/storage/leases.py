@@ -4,8 +4,6 @@ Another gateway takes over when the lease expires, or when it is able to do the 
 A lease only saves work: a gateway that stalls may overlap with its successor, so every job must tolerate that.
 """
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import Awaitable, Callable

@@ -3,8 +3,6 @@
 Whoever notices a loss records it. It is reported until the file is stored again or deleted, or an operator accepts it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -4,8 +4,6 @@ They were lost, or erased by a release that kept no journal. They are stored aga
 confirms the restore. What is still listed after that is to be erased.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from comity._api.gateway.files.storage.interfaces import Database

@@ -4,8 +4,6 @@ It connects when it is first used, so a gateway starts during an outage. It keep
 works behind a pooler in transaction mode.
 """
 
-from __future__ import annotations
-
 import hashlib
 import secrets
 import threading

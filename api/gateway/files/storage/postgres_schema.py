@@ -1,7 +1,5 @@
 """The shared tables. Each has the columns of its SQLite counterpart, which stands beside the queries that use it."""
 
-from __future__ import annotations
-
 from comity._api.gateway.files.storage import settings
 from comity._api.gateway.files.storage.usage import usage_change_sql
 

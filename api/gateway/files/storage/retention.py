@@ -3,8 +3,6 @@
 Whichever gateway runs the expiry deletes for all, so each announces its own times, and the longest apply.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """A `BlobStore` in an S3 bucket, with the names that files have in a folder."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import ssl

@@ -1,7 +1,5 @@
 """The table `settings`: single values about the stored state itself."""
 
-from __future__ import annotations
-
 from comity._api.gateway.files.storage.interfaces import Transaction
 
 TABLE = "CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT NOT NULL);"

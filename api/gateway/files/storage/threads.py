@@ -3,8 +3,6 @@
 Every call has a time limit, after which it raises StorageUnavailable. A call that has begun may still finish later.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

@@ -4,8 +4,6 @@ The index counts its uploads, and the count is then copied to a file. So an inde
 file is not synced: after a power failure it may lag, which is never taken for a disagreement.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Running totals of the stored files, by sender and kind. Triggers keep them, so they are never counted at a start."""
 
-from __future__ import annotations
-
 from comity._api.gateway.files.storage.file_format import taken_bytes_sql
 
 ALL_SENDERS = ""

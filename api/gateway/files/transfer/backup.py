@@ -9,8 +9,6 @@ follows the rule in `api.gateway.files.journals`. A database that is found behin
 after the restore, until the operator confirms that no hold is missing.
 """
 
-from __future__ import annotations
-
 import json
 import secrets
 import time

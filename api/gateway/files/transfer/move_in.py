@@ -33,8 +33,6 @@ ignore that folder's holds and erasures. If one gateway lacks the storage settin
 others report `storage_not_shared`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """What a gateway checks before it uses a shared database, so that it neither ignores a hold nor records one in vain."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from pathlib import Path
 

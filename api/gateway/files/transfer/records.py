@@ -1,7 +1,5 @@
 """Merges holds, erasure requests, openings and notices. Repeating a merge adds nothing."""
 
-from __future__ import annotations
-
 import hashlib
 import heapq
 import sqlite3

@@ -1,7 +1,5 @@
 """An operator's direct access to the shared database and bucket. Gateways may be using them meanwhile."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

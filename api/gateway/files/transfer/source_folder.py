@@ -3,8 +3,6 @@
 Release 0.1.0 has only files. Release 0.2.0 adds the index, holds, erasures and notices, and 0.3.0 the log of openings.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import sqlite3

@@ -1,7 +1,5 @@
 """Reads the tables that a gateway's folder and the shared database both have."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
 from typing import Any

@@ -3,8 +3,6 @@
 `api.gateway.files.service` decides who may do what.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """A declaration's documents and sealed fields over HTTP. `api.gateway.files.opening` decides who gets them."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from typing import Annotated, Any
 

@@ -1,7 +1,5 @@
 """Erasure requests over HTTP: submit and list signed requests to delete files, and the responses to them."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Query, Request

@@ -1,7 +1,5 @@
 """Legal holds over HTTP: place, lift and list the signed holds that prevent a gateway from deleting files."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Query, Request

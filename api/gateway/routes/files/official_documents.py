@@ -3,8 +3,6 @@
 Records, lists and the work queue are those of every contract: `/v1/records/document`.
 """
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from itertools import permutations
 from typing import Annotated, Any

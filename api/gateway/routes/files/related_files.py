@@ -1,7 +1,5 @@
 """Finds the files that remain when a subject is erased, because they belong to a related document or movement."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from typing import Any
 

@@ -4,8 +4,6 @@ The gateway sees the open data for the time of the request, and stores only the 
 declarant who does not want to show the data to the gateway seals with `comity import` instead.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Lets a gateway that we cannot dial send us the attachments that we lack (`api.gateway.files.pushing`)."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query, Request

@@ -1,7 +1,5 @@
 """Lists the statements of the log for customs and auditors: by number, signer, subject, kind and period."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import AsyncIterator
 from typing import Annotated, Any

@@ -3,8 +3,6 @@
 An ending does not carry its statement: a ruling on a list of movements names other firms' trips.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from functools import partial
 

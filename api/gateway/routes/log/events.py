@@ -1,7 +1,5 @@
 """Streams final statements as server-sent events. Event ids are log indexes, so a listener can resume."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import AsyncIterator, Callable, Sequence

@@ -1,7 +1,5 @@
 """Evidence of misbehaviour that this authority's validators have collected, for customs and auditors."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Path

@@ -9,8 +9,6 @@ A tile's entity tag is derived from its path, because a tile of a given width ne
 needs no validator. Entries are compressed for clients that accept gzip.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import hashlib

@@ -4,8 +4,6 @@ Guarantees: submitting is idempotent, so a statement may be sent again at any ti
 own result.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import re

@@ -4,8 +4,6 @@ Guarantee: a listener is told only of records that its own certificate contains.
 take a record out of that certificate, because the listener would otherwise go on believing its last verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from functools import partial
 from itertools import groupby

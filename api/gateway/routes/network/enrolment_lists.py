@@ -1,7 +1,5 @@
 """Reads a registrar's spreadsheet of participants to enrol, and compares it with the registry."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from typing import Annotated, Any, Literal

@@ -4,8 +4,6 @@ A request enrols nobody. A registrar checks the key with the person, and then si
 `registry.rotate` if the participant already has a key.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Annotated, Any
 

@@ -3,8 +3,6 @@
 Proposals and approvals are statements, and are submitted like any other.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Path

@@ -1,7 +1,5 @@
 """Membership over HTTP: read the members, and submit a change that the registrars of both authorities have signed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from fastapi import APIRouter, Request

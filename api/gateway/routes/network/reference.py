@@ -1,7 +1,5 @@
 """Names of places and goods from the operator's reference tables. They are public and need no token."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Path

@@ -1,7 +1,5 @@
 """The status of the network, and the gateway's liveness and readiness checks."""
 
-from __future__ import annotations
-
 import time
 from contextlib import suppress
 from dataclasses import asdict

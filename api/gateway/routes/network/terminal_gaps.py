@@ -1,7 +1,5 @@
 """Lists an authority's terminals that lack their steps or their place, for the registrar's screen and the upgrade."""
 
-from __future__ import annotations
-
 from fastapi import APIRouter
 from fastapi.responses import Response
 from pydantic import Field

@@ -3,8 +3,6 @@
 `/openapi.json` has neither, because a second tag would make generators write an operation twice.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterator, Mapping

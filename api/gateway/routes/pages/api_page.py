@@ -5,8 +5,6 @@ in a sandbox, which gives it an origin of its own, and it may open no connection
 gets the description as a script.
 """
 
-from __future__ import annotations
-
 import json
 
 from fastapi import APIRouter, FastAPI, Request

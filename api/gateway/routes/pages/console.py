@@ -4,8 +4,6 @@ The page calls the same API as any program, with a token signed by the user's ke
 `console = false` in the gateway's configuration disables only the page.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Annotated
 

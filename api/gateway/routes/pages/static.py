@@ -1,7 +1,5 @@
 """Serves the static web pages that ship with the gateway."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from functools import cache

@@ -4,8 +4,6 @@ The page is plain JavaScript with WebCrypto, so that anyone can read what runs. 
 keys and signatures, read QR codes, and take the attachments out of a PDF.
 """
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Path, Request

@@ -1,7 +1,5 @@
 """The index of a period's certificates, as CSV that a spreadsheet opens."""
 
-from __future__ import annotations
-
 import csv
 import io
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ The first two are streamed as one ZIP file. A stream that breaks off lacks the Z
 complete file.
 """
 
-from __future__ import annotations
-
 import asyncio
 import io
 import zipfile

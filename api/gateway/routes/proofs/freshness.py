@@ -20,8 +20,6 @@ A gateway does not say whether a proof of a record's absence is current, because
 record to appear. An operator who wants no such questions at all can block `/v1/freshness-proofs` at the proxy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """What a border lane fetches ahead of an outage: the trucks to expect, the plates in use, and the keys of lanes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Annotated, Any, Literal

@@ -1,7 +1,5 @@
 """Makes the disclosures with which a certificate is printed with the names of seller and buyer."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._api.gateway.access.viewers import Principal

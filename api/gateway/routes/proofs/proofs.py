@@ -3,8 +3,6 @@
 Statement proofs are in `api.gateway.routes.log.statements`, and crossing certificates in `certificates`.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Annotated, Any
 

@@ -1,7 +1,5 @@
 """What a locked console may know over HTTP: that something waits for its officer, but not what."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable
 from typing import Annotated

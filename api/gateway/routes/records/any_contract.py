@@ -1,7 +1,5 @@
 """Lists, counts and the complete view of a record over HTTP, for every contract that declares a listing."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from functools import partial

@@ -1,7 +1,5 @@
 """What keeps trucks from their next step towards the crossing, for the queue, a record's page and a trial."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import Any

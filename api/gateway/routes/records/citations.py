@@ -1,7 +1,5 @@
 """What onward declarations cite on other ledgers, and how they compare with it, over HTTP."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any, Literal
 

@@ -7,8 +7,6 @@ A new contract needs no code here. Its records appear under `/v1/records`, its p
 outcomes under `/v1/outcomes`.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Path

@@ -1,7 +1,5 @@
 """The name of a firm, for those who issue documents to it. An agency may not read the rest of its record."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Path

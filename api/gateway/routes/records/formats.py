@@ -4,8 +4,6 @@ Guarantees: an EPCIS or WCO document is built from final entries only. An import
 or stored: the caller gets a payload to sign, and a report.
 """
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import hmac

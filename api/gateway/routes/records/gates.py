@@ -3,8 +3,6 @@
 Alerts do not affect the ledger.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Path, Request

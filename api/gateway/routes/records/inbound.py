@@ -1,7 +1,5 @@
 """The comparison of an export with its import declarations, over HTTP."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, Literal
 

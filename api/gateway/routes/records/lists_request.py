@@ -1,7 +1,5 @@
 """The body of an import that has several files of one consignment, such as an invoice and its packing list."""
 
-from __future__ import annotations
-
 from pydantic import Base64Bytes, BaseModel, ConfigDict, Field, ValidationError
 
 from comity._api.documents.formats.interface import InputFile

@@ -1,7 +1,5 @@
 """The live lanes over HTTP: lanes report, officers watch and give orders, and carriers fetch their instructions."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import secrets

@@ -1,7 +1,5 @@
 """The objections to an export's goods, and the trucks that wait to be freed."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from fastapi import APIRouter

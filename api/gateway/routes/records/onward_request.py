@@ -1,7 +1,5 @@
 """The body of an import that has a crossing certificate together with the files that open its declaration."""
 
-from __future__ import annotations
-
 from pydantic import Base64Bytes, BaseModel, ConfigDict, Field, ValidationError
 
 from comity._api.documents.formats.previous_leg import PreviousLeg

@@ -14,8 +14,6 @@ The console's queue leaves out these steps, whereas `comity queue` lists everyth
 | a second answer to your own first one | never |
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Says what the verdicts of an export's trucks would be after a decision on its imports."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Importers' profiles over HTTP: makes one, and completes a draft from one. The gateway keeps neither."""
 
-from __future__ import annotations
-
 import datetime
 from typing import Annotated, Any
 

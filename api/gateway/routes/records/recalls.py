@@ -1,7 +1,5 @@
 """Answers what relied on a signer, how a recall stands, and which of a firm's trips are recalled."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Path, Query

@@ -5,8 +5,6 @@ Guarantees: a caller gets only the records that it may see, so a page may be sho
 `api.gateway.routes.records.work` lists declarations.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Compares an officer's list of tares with the register, and tells an amendment the attested tare."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, Any, Literal
 
 from fastapi import APIRouter, Query, Request

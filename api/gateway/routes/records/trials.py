@@ -8,8 +8,6 @@ or not, and whatever that record contains. A rejection has its explanation only 
 left is an outcome code that the ledger would give this signer too, such as that a carrier is not enrolled.
 """
 
-from __future__ import annotations
-
 import secrets
 from dataclasses import replace
 from typing import Any, Literal

@@ -1,7 +1,5 @@
 """This side's list of holds over HTTP, the preview of a lift, and the review of restored holds."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import APIRouter, Query

@@ -18,8 +18,6 @@ A carrier sees only the kind of cause. Customs also see the full explanation, wh
 very many requests wait, the gateway shows only some of the causes, but `comity connect status` has them all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -3,8 +3,6 @@
 Guarantee: a verdict rests only on the records that the caller's certificate would have, so it reveals nothing more.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from functools import partial

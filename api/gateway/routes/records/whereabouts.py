@@ -1,7 +1,5 @@
 """Where the goods of a declaration are."""
 
-from __future__ import annotations
-
 import json
 
 from fastapi import APIRouter

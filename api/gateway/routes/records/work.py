@@ -4,8 +4,6 @@ now.
 A statement that is listed as possible can still be rejected because of its content.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence

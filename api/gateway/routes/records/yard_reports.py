@@ -12,8 +12,6 @@ yard's lane are narrower:
 - A hold that only the yard reports is listed under its name, and does not show on the trip.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The query parameters that figures and lists share. A filter that cannot be applied is refused, never ignored."""
 
-from __future__ import annotations
-
 import time
 from typing import Annotated, NamedTuple
 

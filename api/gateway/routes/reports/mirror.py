@@ -1,7 +1,5 @@
 """Mirror statistics: what one side declared, beside the other side's recognition and its importers' own figures."""
 
-from __future__ import annotations
-
 import datetime
 from typing import Annotated
 

@@ -4,8 +4,6 @@ Guarantees: for the same log size, both authorities' gateways return the same by
 `comity trade` with an archive.
 """
 
-from __future__ import annotations
-
 import datetime
 from typing import Annotated, Any, Literal
 

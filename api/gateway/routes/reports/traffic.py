@@ -1,7 +1,5 @@
 """Figures of trucks: crossings and tonnes by day and post, the crossings behind them, and foreign vehicles."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query

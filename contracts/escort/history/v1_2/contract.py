@@ -23,8 +23,6 @@ This module has the transition tables. Beside it, `sides` defines who may send e
 `effects` the changes to the record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

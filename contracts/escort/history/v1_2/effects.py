@@ -4,8 +4,6 @@ An effect never rejects a statement, because the guards of its transition have a
 `contracts.escort.history.v1_2.contract` lists the invariants that every effect must preserve.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, cast
 

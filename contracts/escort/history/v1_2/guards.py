@@ -1,7 +1,5 @@
 """Guards of `escort` versions 1 and 2. Each checks one condition, and returns a rejection outcome if it fails."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from comity._contracts.declaration.record import RELEASED, Declaration, load_declaration

@@ -13,8 +13,6 @@ Late reports from gates, officers and electronic seals are not accepted. They ac
 late information with `discrepancy` or `reason`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

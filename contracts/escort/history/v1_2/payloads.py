@@ -3,8 +3,6 @@
 These schemas are released and must not change. Each later version has its own module.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

@@ -1,7 +1,5 @@
 """Authorisation rules of `escort` versions 1 and 2: which roles, on which side, may send each event."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.base.sides import custody, either, its_seal, its_truck
 from comity._contracts.escort.incidents import ABORTED, INCIDENTS_2
 from comity._contracts.escort.record import AT_BORDER, OFFERED

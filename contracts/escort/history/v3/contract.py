@@ -27,8 +27,6 @@ cross, or every closure of the border would leave a queue of decisions. They nev
 person declares goods lost.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from comity._contracts.escort.base import sides as by

@@ -5,8 +5,6 @@ an expired deadline (`apply_expiry`) cannot be undone. Reports, such as position
 declarations.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, cast
 

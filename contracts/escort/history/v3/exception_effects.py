@@ -3,8 +3,6 @@
 `contracts.escort.history.v3.effects` has the other effects.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, cast
 

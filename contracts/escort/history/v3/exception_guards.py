@@ -1,7 +1,5 @@
 """Guards of `escort` version 3 for incidents, the destination and undo."""
 
-from __future__ import annotations
-
 from typing import cast
 
 from comity._contracts.declaration import consignment

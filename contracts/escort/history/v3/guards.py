@@ -1,7 +1,5 @@
 """Guards of `escort` version 3 for planning, loading and the border, where they differ from version 2."""
 
-from __future__ import annotations
-
 from typing import cast
 
 from comity._contracts.declaration import consignment

@@ -4,8 +4,6 @@ They accept everything that version 2 accepts, so they can also parse the statem
 version 2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Authorisation rules of `escort` version 3: as in version 2, but officers may stand in for devices."""
 
-from __future__ import annotations
-
 from comity._contracts.escort.base import sides as by
 from comity._contracts.escort.incidents import ABORTED, INCIDENTS_3
 from comity._contracts.escort.record import AT_BORDER, DISPUTED, HELD, OFFERED, SENT_BACK

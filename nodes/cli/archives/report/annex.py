@@ -1,7 +1,5 @@
 """The annex of values. It is a file of its own, because only the holder of an envelope key may read it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Draws the report's charts as inline SVG."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence

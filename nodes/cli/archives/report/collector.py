@@ -1,7 +1,5 @@
 """Collects what the page and its annex need during an audit, from the state that the audit itself computes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The report's comparisons of scales and of carriers. A listing is worded as a reason to look."""
 
-from __future__ import annotations
-
 from xml.etree.ElementTree import Element
 
 from comity._contracts.queries.dwell import day_of

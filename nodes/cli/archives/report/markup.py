@@ -1,7 +1,5 @@
 """The elements and formats of the report's pages. Text is only ever added as text, so it cannot become markup."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 from importlib.resources import files

@@ -1,7 +1,5 @@
 """The report's first page: four figures, and what needs attention. Its length is bounded, so that it fits on A4."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The report's traffic, lanes and trade, and the lists of crossings to which its figures lead."""
 
-from __future__ import annotations
-
 import datetime
 from collections import Counter, defaultdict
 from collections.abc import Sequence

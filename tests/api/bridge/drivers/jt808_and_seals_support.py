@@ -1,7 +1,5 @@
 """A sample fleet bridge configuration for the JT/T 808 and electronic seal tests."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from comity._api.bridge.drivers import jt808

@@ -1,7 +1,5 @@
 """The posts of Hikvision and Dahua cameras. The inputs are model-written, in the shape that public receivers take."""
 
-from __future__ import annotations
-
 import base64
 import json
 import random

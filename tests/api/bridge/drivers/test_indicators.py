@@ -1,7 +1,5 @@
 """The serial formats of weighbridge indicators. The frames are model-written from the manuals' tables."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

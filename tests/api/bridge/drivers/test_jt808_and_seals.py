@@ -1,7 +1,5 @@
 """Terminals of Chinese trucks and electronic navigation seals: what is read, and what the truck signs of it."""
 
-from __future__ import annotations
-
 import json
 import time
 from functools import partial

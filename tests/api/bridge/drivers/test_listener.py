@@ -1,7 +1,5 @@
 """The MQTT listener against a real broker: what is acknowledged, and when."""
 
-from __future__ import annotations
-
 import queue
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """OPC UA controllers as they are installed: encrypted, with a login, and refusing timestamps."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 from collections.abc import AsyncIterator

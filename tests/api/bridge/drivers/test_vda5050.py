@@ -1,7 +1,5 @@
 """What is read from messages of VDA 5050, and what is refused."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Weighbridges: a real OPC UA server with the nodes of the companion specification, and lines over TCP."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import AsyncIterator

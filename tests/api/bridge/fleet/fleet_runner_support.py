@@ -1,7 +1,5 @@
 """Publishes MQTT messages to a test broker and waits until it has acknowledged them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from paho.mqtt.client import Client

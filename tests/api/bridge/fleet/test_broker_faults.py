@@ -1,7 +1,5 @@
 """What the bridge says and reports when a real broker refuses it, loses its session or drops its command."""
 
-from __future__ import annotations
-
 import datetime
 import itertools
 import queue

@@ -1,7 +1,5 @@
 """From messages to signed statements, with a power cut at every step: nothing is lost or duplicated."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import random

@@ -1,7 +1,5 @@
 """The fleet command with a real broker and gateway, through crashes and disconnections."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Reports that name no movement are held until the gateway identifies it."""
 
-from __future__ import annotations
-
 import datetime
 import json
 import time

@@ -1,7 +1,5 @@
 """Fleet recordings: generating, parsing and replaying them."""
 
-from __future__ import annotations
-
 import json
 import queue
 import time

@@ -1,7 +1,5 @@
 """Converting a truck's reports into positions and pending statements."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """When a lane sends the alert about its vehicle again."""
 
-from __future__ import annotations
-
 from comity._api.bridge.alerts import LaneAlert
 from comity._api.bridge.lane.shell.alert_sender import AlertSender
 

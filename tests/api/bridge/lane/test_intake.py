@@ -1,7 +1,5 @@
 """The responses that a lane's devices get for their readings."""
 
-from __future__ import annotations
-
 import errno
 
 import httpx

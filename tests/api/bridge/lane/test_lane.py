@@ -1,7 +1,5 @@
 """A gate lane against the real contracts: from device readings to the open barrier."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """The ledger records every reading, so the lane itself must respect the findings."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._api.bridge.lane.devices.parsing import ReaderConfig

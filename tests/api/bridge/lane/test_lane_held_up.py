@@ -1,7 +1,5 @@
 """Lane failures: dropped connections, stuck barriers and clocks that are set back."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Inland lanes: loading and sealing at departure, and arrival at the destination."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

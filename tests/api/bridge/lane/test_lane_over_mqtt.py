@@ -1,7 +1,5 @@
 """A lane whose cameras, readers and barrier use MQTT, against a real broker."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

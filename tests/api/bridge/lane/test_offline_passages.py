@@ -1,7 +1,5 @@
 """The offline passage log reads back correctly, whatever the machine's default encoding."""
 
-from __future__ import annotations
-
 import io
 from pathlib import Path
 

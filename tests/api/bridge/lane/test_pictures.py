@@ -1,7 +1,5 @@
 """Photo uploads of a lane: a refused photo does not block the others."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from pathlib import Path
 from typing import Any, cast

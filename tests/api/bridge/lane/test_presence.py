@@ -1,7 +1,5 @@
 """Tracking the vehicle in a lane: one vehicle's readings are never signed for another."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -5,7 +5,6 @@ import ast
 from tests.support.paths import ROOT
 
 PURE = {
-    "__future__",
     "collections",
     "copy",
     "dataclasses",

@@ -1,7 +1,5 @@
 """What the connector tells a national system about an export file that it cannot lodge."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Sealed documents: only recipients read them, all read the same, and nothing altered or moved opens."""
 
-from __future__ import annotations
-
 import hashlib
 
 import pytest

@@ -1,7 +1,5 @@
 """Envelopes: both authorities decrypt the same fields, nobody else can, and a box cannot be substituted."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

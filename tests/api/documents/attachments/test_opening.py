@@ -1,7 +1,5 @@
 """No reader opens the envelope or goods list of another declaration, although its hashes and commitments match."""
 
-from __future__ import annotations
-
 import hashlib
 from types import SimpleNamespace
 

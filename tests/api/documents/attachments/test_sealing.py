@@ -1,7 +1,5 @@
 """Sealing: envelope keys are trusted only with a proof, and the parts of a sealed content match."""
 
-from __future__ import annotations
-
 import base64
 from dataclasses import replace
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """The printed certificate: its content in every script, and that only valid certificates are printed."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """A format declares its receipts and number forms, so that a new country needs no change elsewhere."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """A registrar's spreadsheet of participants, as people save it."""
 
-from __future__ import annotations
-
 import base64
 import datetime
 import io

@@ -1,7 +1,5 @@
 """Tokens and access control: attempts to read other participants' data."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import hashlib

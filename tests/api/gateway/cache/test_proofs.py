@@ -1,7 +1,5 @@
 """The proof cache: bounded, only for final statements, and never a way around access checks."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """The tile cache: bounded, serves narrower tiles from the widest, and drops contradictory tiles."""
 
-from __future__ import annotations
-
 from hypothesis import given as having
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """What clients and devices send passes through nginx, with the file that docs/guides/gateways.md gives."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import re

@@ -1,7 +1,5 @@
 """Clients that occupy a connection without using it: endless request heads, silence and unread responses."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Awaitable, Callable

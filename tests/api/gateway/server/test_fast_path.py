@@ -1,7 +1,5 @@
 """The fast path gives exactly the same headers and bytes as FastAPI's routing."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import httpx

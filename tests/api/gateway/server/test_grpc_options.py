@@ -1,7 +1,5 @@
 """gRPC silently ignores unknown options, so these tests look for each option name in the library itself."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from importlib.util import find_spec

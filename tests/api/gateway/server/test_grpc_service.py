@@ -1,7 +1,5 @@
 """The gateway's gRPC service and the device's client, over real sockets."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 

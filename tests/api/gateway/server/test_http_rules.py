@@ -1,7 +1,5 @@
 """What every HTTP client, proxy and monitor may rely on: RFC 9110 and RFC 9457, whatever the operation."""
 
-from __future__ import annotations
-
 import asyncio
 from urllib.parse import unquote
 

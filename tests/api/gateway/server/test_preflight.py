@@ -1,7 +1,5 @@
 """A gateway logs a shortage of file descriptors once."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

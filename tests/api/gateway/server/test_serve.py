@@ -1,7 +1,5 @@
 """The gateway as it runs: mutual TLS with its validators, loops, signals and stopping."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import ipaddress

@@ -1,7 +1,5 @@
 """Submits a statement through a validator pool."""
 
-from __future__ import annotations
-
 import asyncio
 
 from comity._api.gateway.upstream.pool import ValidatorPool

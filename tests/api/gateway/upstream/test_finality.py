@@ -1,7 +1,5 @@
 """The finality tracker, compared with a naive list of waiters."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

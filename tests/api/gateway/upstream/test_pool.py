@@ -1,7 +1,5 @@
 """api/gateway/upstream/pool.py against validators that fail in every way they may."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Concurrent proof requests share one query, and each gets the result that it would get alone."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

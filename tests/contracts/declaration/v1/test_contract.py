@@ -1,7 +1,5 @@
 """Declarations: numbers, amendments, corrections, invalidation, and recognition bound to a version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

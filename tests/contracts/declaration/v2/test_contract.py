@@ -1,7 +1,5 @@
 """Border scenarios that version 2 of `declaration` supports and version 1 rejected."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

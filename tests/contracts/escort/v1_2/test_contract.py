@@ -1,7 +1,5 @@
 """Escort: planning, the border in either order, handover and dispute, incidents, deadlines, custody."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

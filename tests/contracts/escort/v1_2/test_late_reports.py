@@ -3,8 +3,6 @@
 Offline devices send when they can. Each table row gives the state, the report and the outcome.
 """
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Governance under attack: one side alone, a late approval or an approval of something else must change nothing."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any

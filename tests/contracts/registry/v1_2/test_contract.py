@@ -1,7 +1,5 @@
 """The registry: key validity, unique ownership of names and keys, and protection against locking out an authority."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Version 3 of the registry: renamed companies, successors, canonical keys and plausible validity periods."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.kernel.outcome import Outcome

@@ -3,8 +3,6 @@
 Only inputs are saved. Tests may patch the contracts, so `day_selection` computes the results in a fresh process.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 from dataclasses import replace

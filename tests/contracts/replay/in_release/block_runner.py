@@ -3,8 +3,6 @@
 It imports only the standard library and the program under test.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from hashlib import sha256
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Every candidate block for the corpus, as a tree of states, and which of them first showed some behaviour."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Iterator

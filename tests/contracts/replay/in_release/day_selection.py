@@ -8,8 +8,6 @@ boundary values.
 It fails if the release raises an error on any block, except in the few cases that `block_tree` explains.
 """
 
-from __future__ import annotations
-
 import lzma
 import pickle
 import sys

@@ -1,7 +1,5 @@
 """The contract versions that no earlier release had, which are the subject of the corpus that is being recorded."""
 
-from __future__ import annotations
-
 import os
 
 from block_runner import cbor

@@ -1,7 +1,5 @@
 """Seeded random days: variations on the captured tests, with mistakes, delays, upgrades and other countries."""
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """A gateway's lookup in a validator's index, without a network."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from typing import Any

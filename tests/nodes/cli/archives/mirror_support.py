@@ -1,7 +1,5 @@
 """Mock HTTP servers for tests of archive mirroring."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Callable, Iterator

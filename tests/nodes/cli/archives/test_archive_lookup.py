@@ -1,7 +1,5 @@
 """`comity find --archive` returns the same results as a gateway's lookup in a validator's index."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

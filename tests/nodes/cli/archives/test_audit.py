@@ -1,7 +1,5 @@
 """`comity audit`: resumed audits, HTML reports, evidence and progress."""
 
-from __future__ import annotations
-
 import errno
 import io
 import json

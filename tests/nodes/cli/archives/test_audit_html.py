@@ -1,7 +1,5 @@
 """The HTML audit report is complete and deterministic, and escapes all text from the archive."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from html.parser import HTMLParser

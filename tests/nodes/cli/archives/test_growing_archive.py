@@ -1,7 +1,5 @@
 """Commands that read an archive while a mirror extends it and removes the old partial tiles."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

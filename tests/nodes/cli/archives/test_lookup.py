@@ -1,7 +1,5 @@
 """`comity find --out`: the certificates of all movements found, in one folder."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext

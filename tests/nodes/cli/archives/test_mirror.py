@@ -1,7 +1,5 @@
 """`comity mirror` extends a local archive with verified entries, and `comity proof --archive` proves from it."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -1,7 +1,5 @@
 """`comity trade`: the sums of an archive, against those that a validator keeps while it executes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`comity bridge`: output and recordings when the disk is full."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace

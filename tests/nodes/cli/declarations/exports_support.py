@@ -1,7 +1,5 @@
 """Sample statements and log entries for tests of the export commands."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._ledger.statement import Statement

@@ -1,7 +1,5 @@
 """`comity export --format`: one subject of an archive as a document, offline, the same bytes for everybody."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from xml.etree import ElementTree

@@ -1,7 +1,5 @@
 """Large declarations on the command line: a document of 999 items becomes a statement and a list, and is read again."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from pathlib import Path

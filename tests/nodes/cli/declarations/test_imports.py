@@ -1,7 +1,5 @@
 """`comity import`: a declaration in XML becomes a statement, and what is not ready is not signed."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from pathlib import Path

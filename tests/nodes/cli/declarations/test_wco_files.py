@@ -1,7 +1,5 @@
 """The WCO example is imported, sealed and signed offline, and notifications are exported from an archive."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 from pathlib import Path

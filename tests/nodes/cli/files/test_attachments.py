@@ -1,7 +1,5 @@
 """`comity attachment mirror` resumes after outages, and tracks files that are still missing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Opening, disclosing and verifying on the command line: the light install, and the exit status of every failure."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from pathlib import Path

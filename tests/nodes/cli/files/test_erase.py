@@ -1,7 +1,5 @@
 """`comity erase` finds, lists and deletes the files about a subject, and explains what remains."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Iterator

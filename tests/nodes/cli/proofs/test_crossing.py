@@ -1,7 +1,5 @@
 """`comity crossing`, and `comity verify` of what it made: on the light install, offline."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """`comity pass` and `comity verify` at a gate without a network: exit statuses, messages and QR codes."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """`comity evidence`, and `comity verify` on evidence bundles."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The commands `comity trust`, and a trust file as `--policy` of the offline commands."""
 
-from __future__ import annotations
-
 import base64
 import json
 import shutil

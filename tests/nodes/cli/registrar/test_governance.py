@@ -1,7 +1,5 @@
 """`comity governance`: usage errors, refusals before signing, and unavailable gateways."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """`comity membership check`, `policy` and `submit --wait`: their output and exit status."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """How `comity governance propose` converts its options into changes."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

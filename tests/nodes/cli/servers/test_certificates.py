@@ -1,7 +1,5 @@
 """No command creates a TLS certificate that cannot be used."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Founding with a corridor file, and without one."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.corridors.file import format_corridor_file, parse_corridor_file, read_corridor_file

@@ -1,7 +1,5 @@
 """`comity network part`, `terms` and `agree`: exit statuses, what is shown, and that only public files travel."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`comity validator further-key --lines` writes the file that both authorities use to agree on the key."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from comity._ledger.algorithms import gost3410, sm2

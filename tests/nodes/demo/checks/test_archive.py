@@ -1,7 +1,5 @@
 """The demo's offline archive checks: lost, duplicated and unexpected statements, and the flipped byte."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The demo's sample WCO document is ready to sign, and the report accounts for every value."""
 
-from __future__ import annotations
-
 from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
 from comity._nodes.demo.checks.formats import SHIPPED_COUNTRY, SHIPPED_DOCUMENT
 

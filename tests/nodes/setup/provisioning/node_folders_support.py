@@ -1,7 +1,5 @@
 """Collects the files under a node's folder for comparison."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

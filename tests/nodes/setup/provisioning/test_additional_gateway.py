@@ -1,7 +1,5 @@
 """An additional gateway of a running network, created with `comity gateway init`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

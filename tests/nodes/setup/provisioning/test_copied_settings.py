@@ -1,7 +1,5 @@
 """`comity gateway init --like` copies every key of `gateway.toml`, except those that belong to one machine."""
 
-from __future__ import annotations
-
 import shutil
 import tomllib
 from dataclasses import asdict, replace

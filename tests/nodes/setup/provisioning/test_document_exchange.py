@@ -1,7 +1,5 @@
 """Setting up gateways to copy attachments and to open documents, and what a wrong configuration is told."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._nodes.config import Address, ConfigError, load_gateway_config

@@ -1,7 +1,5 @@
 """Two authorities set up a network, each in a folder of its own: what fails leaves everything as it was."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The documents for founding a network, and attacks on parts, terms and the comparison of fingerprints."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The folder of a newcomer: it must find the others where they are, not where one of them listens."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Node and authority files are written all or none, never overwrite anything, and private keys stay private."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 

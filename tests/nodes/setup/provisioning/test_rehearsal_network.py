@@ -1,7 +1,5 @@
 """`comity network init`: what it creates, and that a validator refuses files that are not its own."""
 
-from __future__ import annotations
-
 import datetime
 import socket
 import stat

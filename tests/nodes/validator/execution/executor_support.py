@@ -1,7 +1,5 @@
 """Builds blocks and runs them through a validator's executor."""
 
-from __future__ import annotations
-
 from comity._ledger.statement import Statement
 from comity._nodes.validator.execution.executor import ExecutedBlock
 from comity._nodes.validator.ordering.blocks import encode_block

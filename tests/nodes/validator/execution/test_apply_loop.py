@@ -1,7 +1,5 @@
 """The apply loop: where it executes blocks, when it pauses or halts, and how it reports disk errors."""
 
-from __future__ import annotations
-
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace

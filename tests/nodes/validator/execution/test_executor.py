@@ -1,7 +1,5 @@
 """Execution of the Raft log, with a dishonest leader and with crashes at any point."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable
 from pathlib import Path

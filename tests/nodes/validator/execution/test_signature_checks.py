@@ -1,7 +1,5 @@
 """Signatures are checked once, ahead of execution, and a cached result applies only to the same bytes and key."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from unittest.mock import Mock
 

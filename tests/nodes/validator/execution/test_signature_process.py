@@ -1,7 +1,5 @@
 """A helper process gives the same results as checking locally, and its failure loses nothing."""
 
-from __future__ import annotations
-
 import io
 import marshal
 import os

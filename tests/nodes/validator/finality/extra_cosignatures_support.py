@@ -1,7 +1,5 @@
 """Keys, a policy and a reference witness for tests of extra cosignatures."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from hashlib import sha256
 

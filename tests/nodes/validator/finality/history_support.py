@@ -1,7 +1,5 @@
 """Key history keepers that share one ledger and one Raft log, each with its own roster, store and folder."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from pathlib import Path

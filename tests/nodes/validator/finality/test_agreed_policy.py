@@ -1,7 +1,5 @@
 """An agreed policy for extra cosigners is derived from the ledger and the validators."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 from comity._ledger.errors import Misuse

@@ -1,7 +1,5 @@
 """Receipts and passes get enough signatures from each side, and only for final facts that the signer confirms."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

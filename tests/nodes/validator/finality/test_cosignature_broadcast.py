@@ -1,7 +1,5 @@
 """Which peers receive our cosignatures, and when."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 from typing import Any

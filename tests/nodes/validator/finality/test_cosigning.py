@@ -1,7 +1,5 @@
 """Signing after the intent is stored, and collecting the peers' signatures."""
 
-from __future__ import annotations
-
 import dataclasses
 
 import pytest

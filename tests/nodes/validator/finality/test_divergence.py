@@ -1,7 +1,5 @@
 """A valid signature of a different root is always kept as evidence, and decides whether we halt."""
 
-from __future__ import annotations
-
 import dataclasses
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A divergent signature becomes a bundle that an outsider can verify; honest signatures never do."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

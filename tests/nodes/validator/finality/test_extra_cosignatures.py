@@ -1,7 +1,5 @@
 """Extra cosignatures from validators and witnesses are verified and stored, and delay nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from unittest.mock import patch

@@ -1,7 +1,5 @@
 """The state of the newest final checkpoint is retained while execution continues, in a bounded number of views."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

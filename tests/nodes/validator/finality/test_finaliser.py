@@ -1,7 +1,5 @@
 """Cosignatures from peers make a checkpoint final once it is stored, or reveal misbehaviour."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import patch

@@ -1,7 +1,5 @@
 """Extra cosignatures in a validator: their configuration, and their exchange between validators."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

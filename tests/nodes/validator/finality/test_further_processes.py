@@ -6,8 +6,6 @@ that others wrote (`tests/interop`) where it can be built; where not, the one th
 specification.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Validators agree on the key history, sign only what their own data confirms, and pass it on to newcomers."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Receipts, status proofs and passes of a network of real processes, verified with nothing but each policy file."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from pathlib import Path

@@ -5,8 +5,6 @@ sign lies. Validators lose their key history files, and newcomers come by snapsh
 moments.
 """
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import random

@@ -1,7 +1,5 @@
 """An indexed chain and sample statements for tests of the log index."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

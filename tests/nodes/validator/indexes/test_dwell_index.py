@@ -1,7 +1,5 @@
 """A validator's dwell-time index gives the same bytes as a full scan of the log, at every size."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The look-up index agrees with a simple scan of the log, and is byte-identical when rebuilt."""
 
-from __future__ import annotations
-
 import asyncio
 import unicodedata
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Every page of the state lists agrees with a scan of all records, and rebuilt lists are byte-identical."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

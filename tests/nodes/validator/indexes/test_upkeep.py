@@ -1,7 +1,5 @@
 """The upkeep of the indexes between blocks, and which work comes first."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """A recording queue and a driver for tests of a validator's submission service."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from typing import Any

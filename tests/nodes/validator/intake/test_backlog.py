@@ -1,7 +1,5 @@
 """Which statements may overtake which on a slow link, and when senders are pushed back."""
 
-from __future__ import annotations
-
 import secrets
 
 from comity._ledger.algorithms import EDDSA, PrivateKey

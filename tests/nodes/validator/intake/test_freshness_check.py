@@ -1,7 +1,5 @@
 """One confirmation serves all callers that came before it started, and no later one."""
 
-from __future__ import annotations
-
 import asyncio
 
 from comity._nodes.validator.intake.freshness_check import FreshnessCheck

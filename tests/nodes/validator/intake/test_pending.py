@@ -1,7 +1,5 @@
 """Queued statements are batched, forwarded, re-forwarded and answered in time. Ordering is scripted."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 

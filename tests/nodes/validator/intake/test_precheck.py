@@ -1,7 +1,5 @@
 """The names and prices of a declaration with an invalid payload never reach a Raft log."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The rate limit on one participant's rejected statements."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """What a validator answers its gateways, message by message."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Each submitted statement is answered once, and ordered only if a known key signed it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The protobuf form of results sent to a gateway."""
 
-from __future__ import annotations
-
 from comity._api.proto import validator_pb2
 from comity._contracts.kernel.outcome import Outcome
 from comity._nodes.validator.execution.executor import Rejected

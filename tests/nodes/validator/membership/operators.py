@@ -1,7 +1,5 @@
 """Changes the membership of a network of processes: creates new validators and has both registrars sign."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterable
 from typing import Any

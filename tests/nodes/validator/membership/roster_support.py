@@ -1,7 +1,5 @@
 """Builds Raft log entries with signed membership changes, and the rosters that result."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._consensus import (

@@ -1,7 +1,5 @@
 """Rotation of log keys and CAs: which are valid at which height."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Submitting membership changes: the limit on concurrent ones, and changes that peers send."""
 
-from __future__ import annotations
-
 import asyncio
 from hashlib import sha256
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """A validator starts with a policy file or a log key that is newer than its folder, if its own data confirms them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Validators join, get a vote and leave, as real processes, while statements keep arriving."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

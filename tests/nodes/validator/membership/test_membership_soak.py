@@ -4,8 +4,6 @@ After each, every acknowledged statement is in every ledger once, all validators
 exported archive passes the audit.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

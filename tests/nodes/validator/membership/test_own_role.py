@@ -1,7 +1,5 @@
 """Whose signatures a validator trusts for data that is several membership changes ahead of its log."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from comity._consensus import Membership, begin_change

@@ -1,7 +1,5 @@
 """A recovery on one validator: its submission, its storage, and how it is passed to Raft."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

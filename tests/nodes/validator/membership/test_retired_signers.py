@@ -1,7 +1,5 @@
 """A key that the ledger has retired signs no membership change but its own handover."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from types import SimpleNamespace

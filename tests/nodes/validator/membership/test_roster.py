@@ -1,7 +1,5 @@
 """The roster follows the Raft log entry by entry, and refuses forged changes from a leader."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from hashlib import sha512

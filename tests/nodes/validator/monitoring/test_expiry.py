@@ -1,7 +1,5 @@
 """An expiry is reported 90, 30 and 7 days ahead, and after it has passed. The test controls the clock."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The small HTTP port: three answers, and nothing that a slow or hostile caller could hold up."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

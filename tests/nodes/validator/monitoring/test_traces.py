@@ -1,7 +1,5 @@
 """The way of one statement through a gateway and the validators of its authority is one trace."""
 
-from __future__ import annotations
-
 import asyncio
 import runpy
 import socket

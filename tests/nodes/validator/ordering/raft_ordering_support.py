@@ -1,7 +1,5 @@
 """An in-process group of Raft ordering services, with a manual clock and fake disks."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Writes share syncs; a slow or hung disk is reported, and its leader transfers leadership."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

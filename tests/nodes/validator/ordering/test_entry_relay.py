@@ -1,7 +1,5 @@
 """Entries by hash: what a peer can make us hold, and what the leader believes after a failure."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._consensus import Configuration, Membership, MessageType

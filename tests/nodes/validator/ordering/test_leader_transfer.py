@@ -1,7 +1,5 @@
 """When leadership is transferred, and to which voter."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """How many blocks and bytes of the Raft log are retained."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Estimates of peers' clocks from their reported times; a peer that reports none causes no objection."""
 
-from __future__ import annotations
-
 from comity._nodes.validator.ordering.peer_clocks import SIGNING_PAUSE_S, ClockSkewGuard, PeerClocks
 from tests.support.harnesses.memory_validators import HandClock
 

@@ -1,7 +1,5 @@
 """The Ready loop: state is persisted before messages are sent, and every committed entry reaches execution."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time

@@ -1,7 +1,5 @@
 """The on-disk Raft log and vote."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """Linearizable reads are confirmed by a majority or fail, on any node and across leader changes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 

@@ -1,7 +1,5 @@
 """Shortens the Raft log that validator processes retain, and checks which events they have logged."""
 
-from __future__ import annotations
-
 from tests.support.harnesses.validator_processes import ValidatorProcesses
 
 TAIL_ENTRIES = 16

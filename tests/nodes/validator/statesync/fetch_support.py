@@ -1,7 +1,5 @@
 """Honest and dishonest snapshot servers, and helpers that run a catch-up against them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Validator processes that fell behind the retained Raft log catch up by snapshot."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -3,8 +3,6 @@
 The returning validator has the old policy file, which lacks the new key, and the old key may have been stolen.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A snapshot position confirmed only by the other authority is later confirmed by our own, or the validator halts."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """Catching up on a disk too small for another ledger: no download starts that cannot finish."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

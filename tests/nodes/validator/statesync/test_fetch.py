@@ -1,7 +1,5 @@
 """Catching up from peers that may be dishonest or crash: what is accepted, what is refused, and who is tried next."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 from collections.abc import AsyncGenerator

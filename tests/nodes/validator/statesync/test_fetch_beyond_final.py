@@ -1,7 +1,5 @@
 """Snapshots during an authority's recovery, with entries beyond the newest final checkpoint that nobody cosigned."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

@@ -2,8 +2,6 @@
 snapshot.
 """
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 import shutil

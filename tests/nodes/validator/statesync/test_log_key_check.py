@@ -1,7 +1,5 @@
 """An archive may be restored only under log keys that its own ledger lists as valid at its end."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """Snapshots and old entries pass between this release and the previous one, in both directions."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A new validator takes a snapshot without the old entries and fetches them later, from honest and lying peers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

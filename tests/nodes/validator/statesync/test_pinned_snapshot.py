@@ -1,7 +1,5 @@
 """Catching up while finality is stalled: from an older final state, and the Raft log from there on."""
 
-from __future__ import annotations
-
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path

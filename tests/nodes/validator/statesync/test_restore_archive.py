@@ -1,7 +1,5 @@
 """Restoring from an archive gives exactly an honest validator's ledger, or nothing."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace

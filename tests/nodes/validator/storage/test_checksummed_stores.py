@@ -1,7 +1,5 @@
 """Opening a validator's stores, including those of the earlier release."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import zlib

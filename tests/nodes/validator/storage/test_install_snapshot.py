@@ -1,7 +1,5 @@
 """Installing a snapshot is atomic: a crash at any point leaves the old ledger or the new one."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from copy import copy

@@ -1,7 +1,5 @@
 """The stores of a running validator."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Damage to a stopped validator's folder is found, and repaired only if no vote or signature is forgotten."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import json

@@ -1,7 +1,5 @@
 """A validator started from an older copy of its folder learns so from its peers, but trusts only its own signature."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The scrub cross-checks all stored data, and finds every altered, lost or extra record."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Iterator

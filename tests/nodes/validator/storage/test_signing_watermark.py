@@ -1,7 +1,5 @@
 """The signing watermark is written ahead, costs no extra sync, and survives the loss of the ledger."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

@@ -1,7 +1,5 @@
 """Authentication of TLS peers, starting with forged certificates."""
 
-from __future__ import annotations
-
 import base64
 import datetime
 

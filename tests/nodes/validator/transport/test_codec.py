@@ -4,8 +4,6 @@ The files in `wire_version_1` were written by the last release that supported on
 run during a rolling upgrade, so its messages must be understood, and messages to it must be byte-identical.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """Framing and flow control of one connection, without sockets."""
 
-from __future__ import annotations
-
 import random
 import zlib
 

@@ -1,7 +1,5 @@
 """How many invalid messages a peer may send, and how long it is then cut off."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 from comity._nodes.validator.transport.misbehaviour import (

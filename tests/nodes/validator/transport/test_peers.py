@@ -1,7 +1,5 @@
 """Streams between validators over real sockets: who may connect, and under which name."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

@@ -1,7 +1,5 @@
 """Real gRPC streams over a slow, long or one-way link."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import dataclasses

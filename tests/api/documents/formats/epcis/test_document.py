@@ -1,7 +1,5 @@
 """The EPCIS export of a movement is complete, deterministic and valid under GS1's schema."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Event ids are those that the authors of the algorithm publish, and depend on nothing but the event."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from typing import Any
 

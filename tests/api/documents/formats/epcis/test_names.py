@@ -1,7 +1,5 @@
 """Identifiers, positions and times use the exact notation of their standards."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

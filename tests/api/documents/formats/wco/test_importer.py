@@ -1,7 +1,5 @@
 """The WCO import produces a payload that the contract accepts, and reports on every value."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree

@@ -1,7 +1,5 @@
 """Every row of the mapping is exercised by a document of our own, without third-party samples."""
 
-from __future__ import annotations
-
 from xml.etree import ElementTree
 
 import pytest

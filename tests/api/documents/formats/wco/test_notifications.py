@@ -1,7 +1,5 @@
 """WCO notifications report each decision of an authority once, in the profile's format."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from typing import Any

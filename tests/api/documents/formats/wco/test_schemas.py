@@ -1,7 +1,5 @@
 """Schemas come from the operator's folder and from nowhere else."""
 
-from __future__ import annotations
-
 import socket
 from pathlib import Path
 

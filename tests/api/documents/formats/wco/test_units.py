@@ -1,7 +1,5 @@
 """Measures are exact or refused."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 import pytest

@@ -1,7 +1,5 @@
 """Any input gives either a tree within the limits, or a refusal with reason and position."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Attachments over HTTP: who may send and read what, and no declaration on the log without its envelope."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import time

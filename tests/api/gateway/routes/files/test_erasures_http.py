@@ -1,7 +1,5 @@
 """Erasure requests at a gateway: who may submit and answer them, and that neither can be forged."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Appends statements to the test log, for tests of the log routes."""
 
-from __future__ import annotations
-
 from tests.support.gateway.fake_validator import signed_statement
 from tests.support.harnesses.served_gateway import ServedGateway
 

@@ -1,7 +1,5 @@
 """The event stream has no gaps, duplicates or hidden statements, wherever it is interrupted."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncGenerator, AsyncIterator

@@ -1,7 +1,5 @@
 """Evidence over HTTP: whose it is, who sees it, and that the bytes are those that a validator made."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._api.gateway.models.network import EvidenceList, NetworkStatus

@@ -1,7 +1,5 @@
 """Checkpoint and tiles over HTTP: what is public, what needs a token, and which paths are refused."""
 
-from __future__ import annotations
-
 import asyncio
 
 import httpx

@@ -1,7 +1,5 @@
 """POST /v1/statements: over real sockets, with validators that answer, fail and fall silent."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from functools import partial

@@ -1,7 +1,5 @@
 """Governance over HTTP: public data about open, approved and effective proposals."""
 
-from __future__ import annotations
-
 from comity._api.gateway.models.network import GovernanceDocument, ParametersDocument
 from comity._api.gateway.models.records import RecordDocument
 from comity._api.protocol.problems import type_of

@@ -1,7 +1,5 @@
 """Reference tables behind a whole gateway: names for consoles, and statements that are refused or reported."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Serving `/docs`: its sandbox, its files, and the description that its viewer gets."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

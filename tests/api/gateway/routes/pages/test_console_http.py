@@ -1,7 +1,5 @@
 """Serving the console, the redirect to it, and enrolment requests."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The verification page is served completely, is public, and may load only its own files."""
 
-from __future__ import annotations
-
 import re
 
 from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, pages

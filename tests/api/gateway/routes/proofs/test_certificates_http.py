@@ -1,7 +1,5 @@
 """Crossing certificates from a gateway: identical to an archive's, and limited to what the caller may see."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from pathlib import Path

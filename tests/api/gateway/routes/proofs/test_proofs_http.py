@@ -1,7 +1,5 @@
 """Receipts, status proofs and passes over HTTP: access, content, and the errors when there is none."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Generates valid movement reference numbers (MRNs) in sorted order."""
 
-from __future__ import annotations
-
 from comity._contracts.kernel.identifiers import parse_mrn
 
 

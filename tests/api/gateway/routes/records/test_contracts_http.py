@@ -1,7 +1,5 @@
 """Records of any contract, outcomes and schemas over HTTP: the same for a contract that is added later."""
 
-from __future__ import annotations
-
 import jsonschema
 import pytest
 

@@ -1,7 +1,5 @@
 """Standard formats over HTTP: access, content negotiation, and importing declarations from XML."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

@@ -1,7 +1,5 @@
 """Gates ask for a person, and the officers of their authority see it."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._api.client.http import AsyncClient, TokenSigner

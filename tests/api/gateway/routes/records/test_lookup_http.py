@@ -1,7 +1,5 @@
 """From any identifier to the records that mention it, over HTTP: who sees what, pages, kinds, and what is refused."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from dataclasses import replace

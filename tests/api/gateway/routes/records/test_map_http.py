@@ -1,7 +1,5 @@
 """The map's tile server: only the operator names one, and the page's security policy admits nothing else."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

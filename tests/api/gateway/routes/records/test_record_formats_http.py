@@ -4,8 +4,6 @@ The format here is synthetic: the current record wrapped with one more field. Af
 both formats until the old ones are rewritten.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, fields, replace
 from typing import Any

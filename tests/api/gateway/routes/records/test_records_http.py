@@ -1,7 +1,5 @@
 """Declarations, movements and participants over HTTP: forms, pages, cursors."""
 
-from __future__ import annotations
-
 import base64
 from dataclasses import replace
 

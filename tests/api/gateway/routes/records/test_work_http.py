@@ -1,7 +1,5 @@
 """Work lists over HTTP: pending actions, declarations by status, and who sees which."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from typing import Any, get_args

@@ -1,7 +1,5 @@
 """Dwell times over HTTP: who may ask, which days, and the bytes that two sides compare."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from comity._api.gateway.models.records import DwellTimes, PassageTimes

@@ -1,7 +1,5 @@
 """Amendments, and the rule that a truck, container or seal is on one movement at a time."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.contracts.escort.versions_support import before_version_7, only_version_4

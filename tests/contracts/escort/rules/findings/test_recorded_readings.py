@@ -1,7 +1,5 @@
 """Readings and findings: what a scale or a gate sees is recorded, and only what crossed counts as exported."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.contracts.escort.versions_support import before_version_6

@@ -1,7 +1,5 @@
 """Joint rulings, breaches, and the ways out of a movement that nobody finishes."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.contracts.escort.versions_support import before_version_6, only_version_4

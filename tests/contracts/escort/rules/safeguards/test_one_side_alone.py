@@ -1,7 +1,5 @@
 """One authority alone, or a signature that arrives late, cannot make the record say that other goods crossed."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.contracts.escort.versions_support import before_version_6, only_version_4

@@ -1,7 +1,5 @@
 """Notes, coded reasons and trip requests, and what the other contracts do for a movement."""
 
-from __future__ import annotations
-
 import pytest
 
 from comity._contracts.catalogue import contract_of, default_versions, read_record

@@ -1,7 +1,5 @@
 """Whatever is sent, in whatever order and across the changeover, the counts add up and the officers can end it."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

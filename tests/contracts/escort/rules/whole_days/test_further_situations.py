@@ -1,7 +1,5 @@
 """Situations that were invented after the design was finished, to see whether the four mechanisms can express them."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.contracts.escort.versions_support import before_version_7

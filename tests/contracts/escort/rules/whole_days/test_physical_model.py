@@ -4,8 +4,6 @@ Scales fail, goods are stolen or smuggled, clerks name the wrong truck, recognit
 trucks cross on paper while their reports arrive late, twice and out of order. Officers are honest.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import pytest
