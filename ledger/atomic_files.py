@@ -12,6 +12,8 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import BinaryIO
 
+from comity._ledger.paths import exists, is_dir
+
 PUBLIC_FILE_MODE = 0o644
 # Owner-only permissions, for secrets and other people's data.
 PRIVATE_FILE_MODE = 0o600
@@ -47,7 +49,7 @@ def write_new_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE, *, dur
             raise
         except OSError:
             # The file system does not support hard links.
-            if os.path.lexists(path):
+            if exists(path, follow_symlinks=False):
                 raise FileExistsError(path) from None
             part.rename(path)
     if durable:
@@ -56,7 +58,7 @@ def write_new_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE, *, dur
 
 def sync(path: Path) -> None:
     """Flush a file, or the entries of a directory, to disk. Raises OSError."""
-    if _WINDOWS and os.path.isdir(path):
+    if _WINDOWS and is_dir(path):
         return  # Windows cannot open a directory; NTFS journals its entries
     descriptor = os.open(path, os.O_RDWR if _WINDOWS else os.O_RDONLY)
     try:

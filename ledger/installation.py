@@ -33,6 +33,6 @@ def _requirement(extras: str) -> list[str]:
     path = unquote(url.path)
     if sys.platform == "win32":
         path = path.lstrip("/")  # the slash before the drive letter
-    if not os.path.exists(path):  # it has been removed, or it came from the offline bundle
+    if not os.access(path, os.R_OK):  # it has been removed, is another user's, or came from the offline bundle
         return [f"/path/to/comity-{installed.version}-py3-none-any.whl[{extras}]"]
     return [*(["-e"] if origin.get("dir_info", {}).get("editable") else []), f"{path}[{extras}]"]

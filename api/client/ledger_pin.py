@@ -11,6 +11,7 @@ from comity._ledger.atomic_files import replace_file
 from comity._ledger.binding import check_genesis_sha256, parse_genesis_sha256
 from comity._ledger.errors import Misuse
 from comity._ledger.ledger_file import genesis_sha256_of_policy
+from comity._ledger.paths import read_if_present
 from comity._ledger.tlog.policy import Policy
 
 FILE_NAME = "genesis.sha256"
@@ -30,14 +31,18 @@ class LedgerPin:
 
     def get(self) -> bytes | None:
         """Return the genesis hash, or None while it is unknown. A damaged file counts as none, and is written again."""
-        if self._known is None:
-            with suppress(OSError):
-                self._known = parse_genesis_sha256(self._path.read_bytes().decode("ascii", "replace").strip())
+        with suppress(OSError):  # an incident must be signed although the disk fails
+            self._load()
         return self._known
 
+    def _load(self) -> None:
+        if self._known is None and (saved := read_if_present(self._path)) is not None:
+            self._known = parse_genesis_sha256(saved.decode("ascii", "replace").strip())
+
     def learn(self, genesis_sha256: bytes) -> None:
-        """Save what a gateway has named, unless the ledger is known already."""
-        if self.get() is None:
-            self._known = genesis_sha256
-            with suppress(OSError):  # a full disk must not stop the sending that makes room
+        """Save what a gateway has named, unless the ledger is known already, or its file cannot be read."""
+        with suppress(OSError):  # a full disk must not stop the sending that makes room
+            self._load()
+            if self._known is None:
+                self._known = genesis_sha256
                 replace_file(self._path, f"{genesis_sha256.hex()}\n".encode())

@@ -14,6 +14,7 @@ from comity._api.client.sender.database import OutboxDamaged, OutboxLocked
 from comity._api.client.sender.queue import path_of
 from comity._ledger.atomic_files import lock_exclusively
 from comity._ledger.errors import Malformed
+from comity._ledger.paths import read_if_present
 from comity._ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
 
 LENGTH_BYTES: Final = 4
@@ -38,7 +39,7 @@ def pending_statements(folder: Path, participant: str) -> list[Statement]:
     """Return the statements that have yet to be sent, oldest first. Raises OutboxDamaged."""
     signed = {each.id: each for each in _signed_statements(path_of(folder, participant, ".signed"))}
     final_path, pending = path_of(folder, participant, ".final"), dict(signed)
-    ids = final_path.read_bytes() if final_path.exists() else b""
+    ids = read_if_present(final_path) or b""
     for position in range(0, len(ids) - len(ids) % _ID_BYTES, _ID_BYTES):
         statement_id = ids[position : position + _ID_BYTES]
         if statement_id in signed:

@@ -23,6 +23,7 @@ from comity._contracts.escort.telemetry import encode_telemetry
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, sync, write_new_file
 from comity._ledger.errors import Malformed
+from comity._ledger.paths import exists, matching, read_if_present
 from comity._ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
 
 # Another process may be moving the same files. One of an earlier release would keep its lock for good.
@@ -34,10 +35,10 @@ def open_queue(folder: Path, participant: str, lock_wait_s: float = LOCK_WAIT_S)
     queue = Queue(path_of(folder, participant, SUFFIX), lock_wait_s)
     end_s = time.monotonic() + _LOCK_WAIT_S
     signed_path = path_of(folder, participant, ".signed")
-    while signed_path.exists():
+    while exists(signed_path):
         try:
             with locked_outbox(folder, participant):
-                if signed_path.exists():  # another process may have moved it meanwhile
+                if exists(signed_path):  # another process may have moved it meanwhile
                     _move(pending_statements(folder, participant), queue, folder, participant)
         except OutboxDamaged as error:
             _save_damaged(queue, folder, participant, error)
@@ -49,7 +50,7 @@ def open_queue(folder: Path, participant: str, lock_wait_s: float = LOCK_WAIT_S)
 
 
 def _move(pending: list[Statement], queue: Queue, folder: Path, participant: str) -> None:
-    batches = sorted(path_of(folder, participant, ".batches").glob("*"))
+    batches = matching(path_of(folder, participant, ".batches"))
     fixes = read_track(path_of(folder, participant, ".track"))[1]
     of_track = hashlib.sha256(encode_telemetry(fixes)).hexdigest() if fixes else ""
     owners: dict[str, int] = {}
@@ -76,7 +77,7 @@ def _move(pending: list[Statement], queue: Queue, folder: Path, participant: str
 def _save_damaged(queue: Queue, folder: Path, participant: str, cause: OutboxDamaged) -> None:
     """Queue each statement that can still be read and is not known to be final, and set the old files aside."""
     signed, final = (path_of(folder, participant, each) for each in (".signed", ".final"))
-    data, ids, at = signed.read_bytes(), final.read_bytes() if final.exists() else b"", 0
+    data, ids, at = signed.read_bytes(), read_if_present(final) or b"", 0
     with queue.transaction() as db:
         while at + LENGTH_BYTES < len(data):
             length = int.from_bytes(data[at : at + LENGTH_BYTES])
@@ -100,7 +101,7 @@ def _save_damaged(queue: Queue, folder: Path, participant: str, cause: OutboxDam
 
 def _refused(path: Path) -> list[tuple[Statement, ProblemError]]:
     codes, found = {each.fact: int(each) for each in Outcome}, []
-    for line in path.read_bytes().splitlines() if path.exists() else ():
+    for line in (read_if_present(path) or b"").splitlines():
         with suppress(ValueError, KeyError, Malformed):  # a line that a power cut has torn; the file stays
             note = json.loads(line)
             problem = problem_from_rejection(codes.get(note["outcome"], 0), note["outcome"], note["detail"])

@@ -13,6 +13,7 @@ from comity._contracts.proofs.verifier_types import Source, SourceUnavailable
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.verified_blocks import LogPosition, verified_blocks
 from comity._ledger.errors import LedgerError, Untrue
+from comity._ledger.paths import is_dir
 from comity._ledger.state.freshness_proof import MAX_FRESHNESS_PROOF_BYTES, make_freshness_proof
 from comity._ledger.tlog.checkpoint import parse_checkpoint
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
@@ -38,7 +39,7 @@ def open_source(location: str | Path) -> Iterator[Source]:
     """
     location = str(location)
     is_url = location.lower().startswith(("http://", "https://"))
-    if not is_url and not Path(location).is_dir():
+    if not is_url and not is_dir(location):
         raise SourceUnavailable(f"{location}: expected an archive's folder, or a URL that begins with https://")
     with ExitStack() as stack:
         try:

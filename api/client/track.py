@@ -15,6 +15,7 @@ from comity._contracts.escort.telemetry import Fix, batch_payload, encode_teleme
 from comity._contracts.payloads import validate_subject
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, lock_exclusively, sync
 from comity._ledger.errors import Misuse
+from comity._ledger.paths import read_if_present
 from comity._ledger.statement import Statement
 
 _ROW = struct.Struct(">QiiI")  # time, latitude, longitude, speed + 1 (0 if unknown)
@@ -23,7 +24,7 @@ SPEED_UNKNOWN = 0
 
 def read_track(path: Path) -> tuple[str, list[Fix], int]:
     """Return the subject, the positions and their size in bytes. A truncated or zeroed row was never flushed."""
-    data = path.read_bytes() if path.exists() else b""
+    data = read_if_present(path) or b""
     valid_bytes = start = 1 + data[0] if data else 0
     fixes: list[Fix] = []
     while 0 not in data[:start] and len(data) >= valid_bytes + _ROW.size:

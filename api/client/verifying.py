@@ -20,6 +20,7 @@ from comity._contracts.proofs.verifier_types import Context, Verification
 from comity._ledger.audit.report import AuditReport
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.errors import Malformed, Misuse
+from comity._ledger.paths import exists
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof_check import Verdict
@@ -139,7 +140,7 @@ def _statement(given: Statement | File | None, proof: Path | None) -> bytes:
     if given is not None:
         return given.raw if isinstance(given, Statement) else _read("statement", given)
     beside = proof and sibling_statement(proof)
-    if beside is None or beside == proof or not beside.exists():
+    if beside is None or beside == proof or not exists(beside):
         raise Misuse("statement: expected it, because this kind of proof does not contain its statement")
     return _read("statement", beside)
 

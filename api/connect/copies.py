@@ -25,6 +25,7 @@ from comity._api.connect.outputs.rendering import file_name
 from comity._api.connect.review import Progress, read_again, scratch_store
 from comity._api.connect.session import Session
 from comity._api.connect.store import Store
+from comity._ledger.paths import exists, matching
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +61,7 @@ def _sent(config: ConnectorConfig, output: Output, outbox: Outbox, events: list[
     folders += [output.transport.path] if isinstance(output.transport, Folder) else []
     for event in events:
         name = file_name(event, output.format)
-        paths = [path for each in folders for path in (each / name, each / f".{name}.part") if path.exists()]
+        paths = [path for each in folders for path in (each / name, each / f".{name}.part") if exists(path)]
         yield from (ContentCopy(channel, "file", str(path)) for path in paths)
         if outbox.past_fate(event) is Fate.DELIVERED:
             yield ContentCopy(channel, "delivered", f"{event.kind}, with the id {event.id}")
@@ -73,9 +74,9 @@ def _received(config: ConnectorConfig, store: Store, ucr: str) -> Iterator[Conte
     for source in config.inputs:
         channel = f"in.{source.name}"
         if source.openings is not None:
-            for path in sorted(source.openings.glob(f"{plain_file_name(ucr)}.{'?' * 16}.openings")):
+            for path in matching(source.openings, f"{plain_file_name(ucr)}.{'?' * 16}.openings"):
                 yield ContentCopy(channel, "file", str(path))
-        for path in sorted((config.dead_letters / source.name).glob("[!.]*")):
+        for path in matching(config.dead_letters / source.name, "[!.]*"):
             if not path.name.endswith(REASON_SUFFIX):
                 is_about = _mentions(path.with_name(path.name + REASON_SUFFIX), ucr)
                 yield ContentCopy(channel, "file" if is_about else "unknown", str(path))

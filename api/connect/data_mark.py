@@ -20,6 +20,7 @@ from comity._api.connect.outputs.verdicts import VerdictScope, forget_sent_verdi
 from comity._api.connect.store import Store
 from comity._contracts.queries.endings import VERDICT
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
+from comity._ledger.paths import matching
 from comity._ledger.time_format import time_text
 
 _LOSS = "data_loss"
@@ -72,7 +73,7 @@ class DataMark:
             verdicts = {name: VerdictScope(*scope) for name, scope in found.get("verdicts", {}).items()}
             progress, folders = int(found["progress"]), dict(found["folders"])
             return _Mark(found["owner"], found["instance"], progress, resume, folders, verdicts)
-        except OSError, ValueError, TypeError, KeyError, AttributeError:
+        except FileNotFoundError, ValueError, TypeError, KeyError, AttributeError:
             return None
 
     def _present(self) -> _Mark:
@@ -97,7 +98,7 @@ class DataMark:
             return _Mark(owner, store.meta("instance", ""), position + int(settled), resume, folders, verdicts)
 
     def _dead_indexes(self, output: Output) -> Iterator[int]:
-        for path in (self._config.dead_letters / output.name).glob("[0-9]*"):
+        for path in matching(self._config.dead_letters / output.name, "[0-9]*"):
             with suppress(ValueError):
                 yield int(path.name.partition("-")[0])
 

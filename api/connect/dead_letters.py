@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
+from comity._ledger.paths import matching
 from comity._ledger.time_format import time_text
 
 REASON_SUFFIX = ".reason.json"
@@ -46,4 +47,4 @@ class DeadLetters:
 
     def count(self, channel: str) -> int:
         """Return how many letters are there now. An operator removes those that are dealt with."""
-        return sum(not path.name.endswith(REASON_SUFFIX) for path in (self._folder / channel).glob("[!.]*"))
+        return sum(not path.name.endswith(REASON_SUFFIX) for path in matching(self._folder / channel, "[!.]*"))

@@ -16,6 +16,7 @@ from comity._api.connect.store import FILE_NAME, Store
 from comity._api.connect.transports.folder_reader import read_limited, waiting_files
 from comity._api.connect.workers import start_outputs
 from comity._api.protocol.required_versions import OutdatedLedger
+from comity._ledger.paths import exists
 
 
 def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
@@ -23,7 +24,7 @@ def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
     config = session.config
     with scratch_store() as store:
         mark = DataMark(config, store)
-        if (config.data / FILE_NAME).exists():
+        if exists(config.data / FILE_NAME):
             with closing(Store(config.data)) as real:
                 real.copy_into(store)
         session.claim(store)

@@ -41,6 +41,7 @@ from comity._api.tables.comparison import compare_files
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.schema import LAYOUT
 from comity._contracts.queries.endings import VERDICT
+from comity._ledger.paths import exists, is_dir
 
 _SHOWN_DIFFERENCES = 100
 
@@ -72,7 +73,7 @@ def reconcile(
     mark = DataMark(config, store)
     if loss := mark.loss():
         found.differs(loss)
-    elif not mark.path.exists():
+    elif not exists(mark.path):
         found.unchecked.append(f"whether {config.data} was lost or restored: {mark.path} is missing")
     outputs = [OutputComparison(each, store, config.dead_letters, found, repair=repair) for each in config.outputs]
 
@@ -123,7 +124,7 @@ class OutputComparison:
             fault = "was never sent"
         elif fate is Fate.DEAD:
             names = {file_name(event, output.format), file_name(event, CLOUDEVENTS)}
-            fault = "is a dead letter" if any((self._dead_letters / name).exists() for name in names) else ""
+            fault = "is a dead letter" if any(exists(self._dead_letters / name) for name in names) else ""
         elif fate is Fate.DELIVERED and isinstance(output.transport, Folder):
             fault = self._file_fault(output.transport.path / file_name(event, output.format), event)
         if fault:
@@ -135,8 +136,11 @@ class OutputComparison:
     def _file_fault(self, path: Path, event: RecordEvent) -> str:
         try:
             body = path.read_bytes()
-        except OSError:
+        except FileNotFoundError:
             return ""  # the receiving system has taken it
+        except OSError as error:
+            self._found.unchecked.append(f"{path}: {error.strerror}")
+            return ""
         try:
             is_sound = json.loads(body)["id"] == event.id if self.output.format == CLOUDEVENTS else bool(body)
         except ValueError, TypeError, KeyError:
@@ -166,7 +170,7 @@ class OutputComparison:
         why = "a webhook cannot be asked"
         if isinstance(transport, Folder):
             why = "their files have left the folder"
-            if not transport.path.is_dir():
+            if not is_dir(transport.path):
                 found.differs(f"{name}: the folder {transport.path} is missing")
         elif isinstance(transport, Amqp):
             try:
@@ -214,7 +218,7 @@ def _compare_tables(
 ) -> None:
     """Build the tables again from the gateway's log, and compare each row of both databases."""
     path = session.config.tables_file
-    if not path.exists():
+    if not exists(path):
         found.differs(f"tables: {path} is missing")
         return
     with closing(TablesDatabase(path, read_only=True)) as actual:

@@ -37,6 +37,7 @@ from comity._api.connect.workers import LedgerWorker, Part, WhenLedgerReady, Wor
 from comity._api.runtime.program_metrics import serving_metrics
 from comity._contracts.queries.endings import VERDICT
 from comity._ledger.atomic_files import lock_exclusively
+from comity._ledger.paths import matching
 
 _LEDGER, _DECISIONS, _ROUTINE = "ledger", "decisions", "routine"
 _STOP_S = 20.0
@@ -123,9 +124,9 @@ class Connector:
             lock_exclusively(stack.enter_context((data / "lock").open("ab")))
         except BlockingIOError as error:
             raise AlreadyRunningError(f"{data}: another connector is running on this folder") from error
-        for folder in data.glob("scratch-*"):
+        for folder in matching(data, "scratch-*"):
             if time.time() - max(each.stat().st_mtime for each in (folder, *folder.iterdir())) > 86_400:
-                shutil.rmtree(folder, ignore_errors=True)  # left by a replay that was killed
+                shutil.rmtree(folder)  # left by a replay that was killed
 
     def _serve_metrics(self, stack: ExitStack) -> None:
         if self._config.metrics is not None:

@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
+from comity._ledger.paths import exists
 
 FILE_NAME = "connector.sqlite"
 _FORMAT = 2
@@ -75,7 +76,7 @@ class Store:
         self.path = folder / FILE_NAME
         self._durable = durable
         self._local = threading.local()
-        if not self.path.exists():
+        if not exists(self.path):
             os.close(os.open(self.path, os.O_CREAT | os.O_WRONLY, PRIVATE_FILE_MODE))
         found = self.value("PRAGMA user_version")
         if found > _FORMAT:

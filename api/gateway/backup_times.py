@@ -5,6 +5,7 @@ The backup of the archive also records where its states are, so that the gateway
 All this is in the shared database, or else in the attachments folder.
 """
 
+import math
 import os
 from collections.abc import Callable
 from functools import partial
@@ -16,6 +17,7 @@ from prometheus_client import CollectorRegistry, Gauge
 from comity._api.gateway.files.storage.interfaces import Database
 from comity._api.gateway.files.storage.settings import get_setting, set_setting
 from comity._ledger.atomic_files import replace_file
+from comity._ledger.paths import exists, read_if_present
 
 BACKUPS = ("archive", "attachments")
 
@@ -36,10 +38,7 @@ def _read(place: Path | Database, what: str) -> str:
     if not isinstance(place, Path):
         with place.transaction() as db:
             return get_setting(db, _stamp(what)) or ""
-    try:
-        return os.fsdecode((place / _stamp(what)).read_bytes()).removesuffix("\n")
-    except OSError:
-        return ""
+    return os.fsdecode(read_if_present(place / _stamp(what)) or b"").removesuffix("\n")
 
 
 def record_backup(place: Path | Database, what: str, time_s: int) -> None:
@@ -48,7 +47,7 @@ def record_backup(place: Path | Database, what: str, time_s: int) -> None:
 
 
 def last_backup_s(place: Path | Database, what: str) -> int:
-    """Return the Unix time of the last successful backup, or 0 if there is none. A database may raise OSError."""
+    """Return the Unix time of the last successful backup, or 0 if there is none. Raises OSError."""
     text = _read(place, what).strip()
     return int(text) if text.isdecimal() else 0
 
@@ -71,11 +70,18 @@ def record_device(folder: Path, what: str, backup: Path) -> None:
 
 
 def is_on_same_device(folder: Path, what: str) -> bool:
-    return _same_device_marker(folder, what).exists()
+    return exists(_same_device_marker(folder, what))
 
 
 def _same_device_marker(folder: Path, what: str) -> Path:
     return folder / _stamp(f"{what}-on-this-device")
+
+
+def _last_backup_or_nan(folder: Path, what: str) -> float:
+    try:
+        return last_backup_s(folder, what)
+    except OSError:  # it must not cost the other metrics
+        return math.nan
 
 
 def export_backup_times(place: Path | Database | None, registry: CollectorRegistry) -> Callable[[], None]:
@@ -88,7 +94,7 @@ def export_backup_times(place: Path | Database | None, registry: CollectorRegist
     )
     if isinstance(place, Path):
         for what in BACKUPS:
-            gauge.labels(what).set_function(partial(last_backup_s, place, what))
+            gauge.labels(what).set_function(partial(_last_backup_or_nan, place, what))
 
     def update() -> None:
         if place is not None and not isinstance(place, Path):

@@ -25,6 +25,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, replace_file, sync
+from comity._ledger.paths import is_dir, is_file
 
 RECORDS = "store-ids"
 SHARED = b"shared"
@@ -47,7 +48,7 @@ class StoreRecord:
 
     def is_emptied(self) -> bool:
         """An empty record still shows that there was a store, although not which one."""
-        return self.path.is_file() and not self.read()
+        return is_file(self.path) and not self.read()
 
     def mismatch(self, folder: Path) -> str | None:
         """Return why `folder` is not the recorded store, or None if it is, or if nothing is recorded."""
@@ -89,7 +90,7 @@ def _read(path: Path) -> bytes:
 
 
 def _write(path: Path, identity: bytes) -> None:
-    if not path.parent.is_dir():
+    if not is_dir(path.parent):
         path.parent.mkdir(PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
         sync(path.parent.parent)
     replace_file(path, identity + b"\n")

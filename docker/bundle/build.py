@@ -26,6 +26,8 @@ from packageurl import PackageURL
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
+from comity._ledger.paths import descendants, is_file, matching
+
 _ROOT = Path(__file__).resolve().parents[2]
 _PYTHON = (_ROOT / ".python-version").read_text().strip()
 _LICENCE_NAME_CHARS = 100
@@ -61,7 +63,7 @@ def _collect_wheels(folder: Path) -> list[_Wheel]:
         done = subprocess.run([sys.executable, "-m", *command], cwd=_ROOT, capture_output=True, text=True, check=False)
         if done.returncode:
             raise click.ClickException(f"{command[0]} failed:\n{done.stderr}")
-    return [_read_wheel(path) for path in sorted(folder.glob("*.whl"))]
+    return [_read_wheel(path) for path in matching(folder, "*.whl")]
 
 
 def _licences(metadata: Message) -> list[str]:
@@ -110,7 +112,7 @@ def _fill(folder: Path) -> str:
     for name in ("systemd", "watch"):
         shutil.copytree(_ROOT / "docker" / name, folder / name, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copytree(_ROOT / "docs", folder / "docs")
-    files = sorted(path for path in folder.rglob("*") if path.is_file())
+    files = sorted(path for path in descendants(folder) if is_file(path))
     (folder / "SHA256SUMS").write_text("".join(f"{_sha256(path)}  {path.relative_to(folder)}\n" for path in files))
     return next(wheel.version for wheel in wheels if wheel.name == "comity")
 

@@ -27,6 +27,7 @@ from typing import Protocol
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file, replace_own_file, sync
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, leaf_hash, perfect_root, root_from_tiles
+from comity._ledger.paths import exists, is_dir, walk
 from comity._ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
 from comity._ledger.tlog.note import MAX_NOTE_BYTES, parse_note
 from comity._ledger.tlog.policy import Policy, format_policy, is_trust_file, parse_policy, verify_checkpoint
@@ -68,7 +69,7 @@ class ExportReport:
 
 def is_archive(directory: Path | str) -> bool:
     """Return whether a directory has a checkpoint or tiles. An incomplete archive still counts as an archive."""
-    return any(os.path.lexists(os.path.join(directory, name)) for name in (CHECKPOINT, TILES))
+    return any(exists(os.path.join(directory, name), follow_symlinks=False) for name in (CHECKPOINT, TILES))
 
 
 def archive_levels(size: int) -> Iterator[tuple[int, int]]:
@@ -144,7 +145,7 @@ def export_archive(
     if changes:
         replace_file(root / MEMBERSHIP, changes, file_mode(root))
     export.sync_folders()
-    is_thorough = recheck is True or (root / _OUTGROWN).exists()
+    is_thorough = recheck is True or exists(root / _OUTGROWN)
     if checkpoint.size > old_size:
         (root / _OUTGROWN).touch()
     # Written last and atomically, so that after a power cut the checkpoint never claims more than the archive has.
@@ -432,7 +433,7 @@ def file_mode(root: Path) -> int:
 
 def _all_leftovers(root: Path) -> Iterator[Path]:
     """Yield every folder of partial tiles, and every file that an interrupted export left half-written."""
-    for parent, folders, names in os.walk(root / TILES):
+    for parent, folders, names in walk(root / TILES):
         yield from (Path(parent, name) for name in names if name.startswith(".") and name.endswith(".part"))
         yield from (Path(parent, name) for name in folders if name.endswith(".p"))
 
@@ -451,11 +452,11 @@ def _remove_outgrown(root: Path, size: int, leftovers: Iterable[Path]) -> int:
         index = (count - 1) // TILE_WIDTH
         expected.add(root / tile_path(level, index, tile_width(level, index, size)))
     removed = 0
-    for leftover in filter(Path.exists, leftovers):
-        for path in list(leftover.iterdir()) if leftover.is_dir() else [leftover]:
+    for leftover in filter(exists, leftovers):
+        for path in list(leftover.iterdir()) if is_dir(leftover) else [leftover]:
             if path not in expected:
                 path.unlink()
                 removed += 1
-        if leftover.is_dir() and not os.listdir(leftover):
+        if is_dir(leftover) and not os.listdir(leftover):
             leftover.rmdir()
     return removed

@@ -14,6 +14,7 @@ from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, TRUST, TileSou
 from comity._ledger.archive.files import read_file, read_tile_file
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, inclusion_proof, leaf_hash, root_from_tiles
+from comity._ledger.paths import exists
 from comity._ledger.tlog.note import MAX_NOTE_BYTES
 from comity._ledger.tlog.policy import Policy, verify_checkpoint
 from comity._ledger.tlog.proof import Proof, verify_proof
@@ -46,13 +47,13 @@ class ArchiveFolder:
         return self._read(CHECKPOINT, MAX_NOTE_BYTES)
 
     def trust_file(self) -> bytes:
-        if not Path(self._directory, TRUST).exists():
+        if not exists(Path(self._directory, TRUST)):
             raise NoTrustFile
         return self._read(TRUST, MAX_TRUST_BYTES)
 
     def claimed_changes(self) -> tuple[int, bool]:
         """See `TrustSource`."""
-        if not Path(self._directory, MEMBERSHIP).exists():
+        if not exists(Path(self._directory, MEMBERSHIP)):
             return 0, False
         return len(split_chain(self._read(MEMBERSHIP, MAX_CHAIN_BYTES))), False
 

@@ -37,6 +37,7 @@ from comity._ledger.audit.segments import (
     segment_with_contents,
     self_contained_task,
 )
+from comity._ledger.paths import descendants
 
 PENDING_PER_THREAD = 4
 MAX_PENDING = 256
@@ -64,7 +65,7 @@ def source_digest() -> str:
     digest = sha256()
     ours = Path(ledger.__file__).parent.parent
     for package in AUDIT_PACKAGES:
-        for path in sorted((ours / f"_{package}").rglob("*.py")):
+        for path in descendants(ours / f"_{package}", "*.py"):
             source = path.read_bytes()
             digest.update(f"{path.relative_to(ours).as_posix()} {len(source)}\n".encode() + source)
     return digest.hexdigest()

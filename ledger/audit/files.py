@@ -15,6 +15,7 @@ from comity._ledger.audit.chunks import BundleTask, read_first_entry
 from comity._ledger.audit.report import MAX_FAULTS_PER_CHECK, AuditCheck, FaultCode, FaultList
 from comity._ledger.errors import LedgerError, Malformed
 from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH
+from comity._ledger.paths import exists, is_symlink
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import Genesis, parse_entry
@@ -112,9 +113,9 @@ class FileCheck:
         return [f"outgrown partial tiles, which may be deleted: {len(self._outgrown)}, such as {min(self._outgrown)}"]
 
     def _list(self) -> None:
-        for parent, directories, names in os.walk(self._directory, onerror=_raise_if_forbidden, followlinks=False):
+        for parent, directories, names in os.walk(self._directory, onerror=_raise_unavailable, followlinks=False):
             inside = os.path.relpath(parent, self._directory)
-            for name in [*names, *(each for each in directories if os.path.islink(os.path.join(parent, each)))]:
+            for name in [*names, *(each for each in directories if is_symlink(os.path.join(parent, each)))]:
                 path = name if inside == "." else f"{inside}/{name}".replace(os.sep, "/")
                 try:
                     level, index, width = parse_tile_path(path)
@@ -123,8 +124,8 @@ class FileCheck:
                         self._unexpected.append(path)
                     continue
                 full_path = os.path.join(parent, name)
-                if not os.access(full_path, os.R_OK) and not os.path.islink(full_path):
-                    _raise_if_forbidden(PermissionError(errno.EACCES, os.strerror(errno.EACCES), full_path))
+                if not os.access(full_path, os.R_OK) and not is_symlink(full_path):
+                    _raise_unavailable(PermissionError(errno.EACCES, os.strerror(errno.EACCES), full_path))
                 self._present.setdefault(level, {}).setdefault(index, set()).add(width)
 
     def _report_missing(self, level: int, first: int, last: int, size: int) -> None:
@@ -157,24 +158,24 @@ class PeriodFiles(FileCheck):
             missing = 0
             for index in tiles_above(self._bundles, level, -(-count // TILE_WIDTH)):
                 path = os.path.join(self._directory, tile_path(level, index, tile_width(level, index, size)))
-                if not os.path.lexists(path):
+                if not exists(path, follow_symlinks=False):
                     self._report_missing(level, index, index, size)
                     missing += 1
-                elif not os.access(path, os.R_OK) and not os.path.islink(path):
-                    _raise_if_forbidden(PermissionError(errno.EACCES, os.strerror(errno.EACCES), path))
+                elif not os.access(path, os.R_OK) and not is_symlink(path):
+                    _raise_unavailable(PermissionError(errno.EACCES, os.strerror(errno.EACCES), path))
                 if missing >= MAX_FAULTS_PER_CHECK:  # a forged checkpoint may claim any size
                     self._bundles = range(0)
                     return
 
     def _list(self) -> None:
         """Note the widths that the first bundle may have, for `peek_genesis`."""
-        paths = {width: tile_path(ENTRIES, 0, width) for width in range(1, TILE_WIDTH + 1)}
-        self._present[ENTRIES] = {0: {width for width in paths if os.path.lexists(f"{self._directory}/{paths[width]}")}}
+        paths = {width: f"{self._directory}/{tile_path(ENTRIES, 0, width)}" for width in range(1, TILE_WIDTH + 1)}
+        self._present[ENTRIES] = {0: {width for width in paths if exists(paths[width], follow_symlinks=False)}}
 
 
-def _raise_if_forbidden(error: OSError) -> None:
-    """Raise StoreUnavailable for a permission error, which is the auditor's problem and not a fault of the archive."""
-    if isinstance(error, PermissionError):
+def _raise_unavailable(error: OSError) -> None:
+    """Raise StoreUnavailable for what cannot be read, which is the auditor's problem and not a fault of the archive."""
+    if not isinstance(error, FileNotFoundError | NotADirectoryError):
         raise StoreUnavailable(f"{error.filename}: {error.strerror}: an audit has to read the whole archive") from error
 
 

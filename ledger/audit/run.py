@@ -68,6 +68,7 @@ from comity._ledger.audit.state import AuditState
 from comity._ledger.audit.tree import TreeCheck
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import TILE_WIDTH, leaf_hash
+from comity._ledger.paths import is_dir
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity._ledger.tlog.checkpoint import Checkpoint
@@ -168,7 +169,7 @@ def audit_archive(
     eddsa.check_libsodium()
     if not 1 <= jobs <= MAX_JOBS:
         raise Misuse(f"number of jobs is out of range: expected 1 to {MAX_JOBS}, got {jobs}")
-    if not Path(directory).is_dir():
+    if not is_dir(directory):
         raise Misuse(f"there is no directory {directory}")
     if since is not None and kept is not None:
         raise Misuse(

@@ -48,8 +48,8 @@ from comity._ledger.audit.saved_audit import RECORDS_AT_ONCE
 from comity._ledger.audit.segments import NO_STATE, Segment, first_bundle, pack_part, unpack_part
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import Malformed, Misuse
-from comity._ledger.folders import LOST_AND_FOUND
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
+from comity._ledger.paths import LOST_AND_FOUND, exists, is_dir
 from comity._ledger.tlog.entry import MAX_BLOCK_STATEMENTS, Genesis
 from comity._ledger.tlog.tiles import tile_width
 
@@ -152,9 +152,9 @@ class SavedStates:
 
     def require_own_folder(self) -> None:
         """Raise Misuse if the folder contains other files."""
-        if not self.folder.exists():
+        if not exists(self.folder):
             return
-        if not self.folder.is_dir():
+        if not is_dir(self.folder):
             raise Misuse(f"{self.folder} is not a folder")
         for name in sorted(each.name for each in self.folder.iterdir()):
             # Hidden files come from a file manager or an interrupted audit.
@@ -184,7 +184,7 @@ class SavedStates:
                 f"{self.folder} has states up to entry {header.end}, and stays as it is: the archive has "
                 f"{size} entries, and is audited without them"
             )
-        elif missing := [self.path(begin) for begin in header.begins[1:] if not self.path(begin).exists()]:
+        elif missing := [self.path(begin) for begin in header.begins[1:] if not exists(self.path(begin))]:
             self._do_without(f"{missing[0]} is missing")
         else:
             self.header = header

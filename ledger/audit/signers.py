@@ -16,6 +16,7 @@ from comity._ledger.archive.files import read_file
 from comity._ledger.audit.report import AuditCheck, FaultList
 from comity._ledger.audit.trust import check_trust_files, policy_of_period
 from comity._ledger.errors import Malformed, Untrue
+from comity._ledger.paths import exists
 from comity._ledger.time_format import time_text
 from comity._ledger.tlog.agreed_cosigners import AgreedCosigners, parse_agreed, without_validator_keys
 from comity._ledger.tlog.checkpoint import Checkpoint, log_verifier, parse_checkpoint
@@ -146,7 +147,7 @@ class SignerCheck:
 
     def _read_membership(self, genesis: Genesis | None) -> None:
         """Verify the archive's membership changes, if any. Invalid changes are reported and have no effect."""
-        if genesis is None or not os.path.lexists(os.path.join(self._directory, MEMBERSHIP)):
+        if genesis is None or not exists(os.path.join(self._directory, MEMBERSHIP), follow_symlinks=False):
             return
         data = read_file(self._directory, MEMBERSHIP, MAX_CHAIN_BYTES)
         if isinstance(data, str):

@@ -10,6 +10,7 @@ from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.trust import is_prefix
 from comity._ledger.audit.report import AuditCheck, FaultList
 from comity._ledger.errors import LedgerError, Malformed, Untrue
+from comity._ledger.paths import exists
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.note import parse_note
@@ -51,7 +52,7 @@ def check_trust_files(
     pins = dict.fromkeys(() if policy is None else policy.pins, CHECKPOINT)
     if policy is not None and genesis is not None and policy.genesis not in (None, genesis):
         faults.add(AuditCheck.GENESIS, "the genesis record is not that of the auditor's trust file", entry=0)
-    if os.path.lexists(os.path.join(directory, TRUST)):
+    if exists(os.path.join(directory, TRUST), follow_symlinks=False):
         data = read_file(directory, TRUST, MAX_TRUST_BYTES)
         try:
             if isinstance(data, str):

@@ -29,12 +29,12 @@ from concurrent.futures import Future
 from dataclasses import dataclass
 from functools import cache, partial
 from hashlib import sha256
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, es256
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.keys.token_uri import PIN_VARIABLE, TokenUri
+from comity._ledger.paths import is_file
 
 if TYPE_CHECKING:
     import pkcs11
@@ -118,7 +118,7 @@ class _Library:
         self.generation += 1
         self._sessions.clear()
         if self._library is None:
-            if not Path(self.path).is_file():
+            if not is_file(self.path):
                 raise Malformed("no_module", f"{self.path}: PKCS #11 library not found")
             self._library = _pkcs11().lib(self.path)
             return

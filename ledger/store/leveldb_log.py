@@ -19,6 +19,8 @@ a trailer of fewer than 7 bytes at the end of a block is padding (LevelDB `doc/l
 import os
 from pathlib import Path
 
+from comity._ledger.paths import matching
+
 BLOCK_BYTES = 32 * 1024
 HEADER_BYTES = 7
 SECTOR_BYTES = 512
@@ -32,7 +34,7 @@ _CRC_POLYNOMIAL = 0x82F63B78
 def drop_torn_tail(directory: Path) -> bool:
     """Cut a torn last record off each log in ``directory``; False if there is none, and nothing was changed."""
     found = False
-    for path in directory.glob("*.log"):
+    for path in matching(directory, "*.log"):
         torn = find_torn_tail(path.read_bytes())
         if torn is not None:
             found = True
@@ -47,7 +49,7 @@ def has_hole(directory: Path) -> bool:
 
     LevelDB treats such zeros as preallocated space and silently skips the rest of that block.
     """
-    return any(_begins_with_zeros_somewhere(path.read_bytes()) for path in directory.glob("*.log"))
+    return any(_begins_with_zeros_somewhere(path.read_bytes()) for path in matching(directory, "*.log"))
 
 
 def _begins_with_zeros_somewhere(log: bytes) -> bool:

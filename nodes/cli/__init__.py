@@ -85,7 +85,7 @@ def require_extras(command: str) -> None:
             raise ModuleNotFoundError(f"{command} needs {module}", name=module)
 
 
-# Errors that are not bugs: the disk is full, read-only or failing, or too many files are open.
+# Errors that are not bugs, even if they name no file: the machine's disk, limits, permissions or proxy are at fault.
 _SYSTEM_ERRNOS: Final = (
     errno.ENOSPC,
     errno.EDQUOT,
@@ -94,9 +94,11 @@ _SYSTEM_ERRNOS: Final = (
     errno.EMFILE,
     errno.ENFILE,
     errno.EPROTONOSUPPORT,
+    errno.EAFNOSUPPORT,
+    errno.EACCES,
+    errno.EPERM,
+    errno.ESTALE,
 )
-# Errors that are not bugs either: a path is forbidden to this user, or cannot exist.
-_PATH_ERRNOS: Final = (errno.EACCES, errno.EPERM, errno.ENAMETOOLONG, errno.ENOTDIR, errno.EISDIR)
 
 
 class _LazyGroup(OrderedGroup):
@@ -214,7 +216,7 @@ def _run() -> None:
         if isinstance(error, IncompatibleLibsodium | KeyUnavailable):
             click.echo(f"error: {error}", err=True)
             raise SystemExit(EXIT_UNAVAILABLE) from error
-        if isinstance(error, OSError) and error.errno in (*_SYSTEM_ERRNOS, *_PATH_ERRNOS):
+        if isinstance(error, OSError) and (error.filename is not None or error.errno in _SYSTEM_ERRNOS):
             click.echo(f"error: {'' if error.filename is None else f'{error.filename}: '}{error.strerror}", err=True)
             raise SystemExit(EXIT_UNAVAILABLE) from error
         if isinstance(error, MemoryError):

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import click
 
+from comity._ledger.paths import read_if_present
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.setup.packaged_files import packaged_files
@@ -20,7 +21,7 @@ def examples(folder: Path) -> None:
     if not contents:
         stop("this installation was built without the examples: install the wheel", EXIT_UNAVAILABLE)
     for path, content in contents.items():
-        if path.exists() and path.read_bytes() != content:
+        if read_if_present(path) not in (None, content):
             stop(f"{path} exists and differs: name another folder", EXIT_USAGE)
     for path, content in contents.items():
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -5,7 +5,6 @@ where every user of the machine could read it.
 """
 
 import json
-import os
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -24,6 +23,7 @@ from comity._ledger.keys.loader import KeyLocation, parse_key_location
 from comity._ledger.keys.token import PinRefused, describe_token, make_token_key
 from comity._ledger.keys.token_uri import SCHEME, TokenUri
 from comity._ledger.parsing.text import decode_pem, decode_text
+from comity._ledger.paths import exists
 from comity._ledger.tlog.checkpoint import log_verifier
 from comity._ledger.tlog.note import format_vkey, parse_vkey
 from comity._nodes.cli.help.group import OrderedGroup
@@ -119,7 +119,7 @@ def write_new(path: Path, data: bytes, mode: int = 0o644) -> None:
 def write_all_or_none(*files: tuple[Path, bytes, int]) -> None:
     """Create several files, each given as (path, data, mode): all of them or none. Exits like `write_new`."""
     for path, _, _ in files:
-        if os.path.lexists(path):
+        if exists(path, follow_symlinks=False):
             stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
     written: list[Path] = []
     try:
@@ -186,7 +186,7 @@ def keys_new(place: KeyLocation, alg: str, as_json: bool) -> None:
         public_path = place.with_name(f"{place.name}.pub")
     else:
         public_path = Path(f"{place.object.replace('/', '-') or 'key'}.pub")
-    if public_path.exists():
+    if exists(public_path):
         stop(f"{public_path}: already exists; nothing is overwritten", EXIT_USAGE)
     if isinstance(place, Path):
         key = PrivateKey.generate(_ALGORITHMS[alg])

@@ -12,6 +12,7 @@ import click
 
 from comity._ledger.binding import parse_genesis_sha256
 from comity._ledger.errors import LedgerError
+from comity._ledger.paths import is_file
 from comity._nodes.cli.contexts.names import USED
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.text import printable_line
@@ -80,7 +81,7 @@ def held_ledger() -> bytes | None:
         policy = command_parameter("policy_path")
         try:
             # Only a regular file can be read twice.
-            meta[_HELD] = _read(policy) if isinstance(policy, Path) and policy.is_file() else None
+            meta[_HELD] = _read(policy) if isinstance(policy, Path) and is_file(policy) else None
         except OSError, LedgerError:
             meta[_HELD] = None  # the command reports this when it reads its policy
     held: bytes | None = meta[_HELD]

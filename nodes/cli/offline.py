@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
+from comity._ledger.paths import is_dir
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.terminal import unfiltered
 
@@ -144,7 +145,7 @@ def read_archive(
     from comity._ledger.tlog.policy import parse_policy
 
     policy = parse_policy(read_policy(policy_path))
-    if not directory.is_dir():
+    if not is_dir(directory):
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
     try:
         checkpoint = read_checkpoint(directory, policy)

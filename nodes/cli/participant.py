@@ -16,6 +16,7 @@ from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.codes import hash_digits
+from comity._ledger.paths import exists, is_dir, read_if_present
 from comity._ledger.statement import Statement, parse_statement, parse_statement_sequence
 from comity._ledger.time_format import DAY, time_text
 from comity._ledger.tlog.entry import parse_entry
@@ -376,7 +377,7 @@ def proof(
     if further and (archive is not None or form != "tlog"):
         stop("--further needs --gateway and --format tlog", EXIT_USAGE)
     file = Path(statement)
-    statement_id = parse_statement(_statements(file)[0]).id_hex if file.exists() else hash_digits(statement)
+    statement_id = parse_statement(_statements(file)[0]).id_hex if exists(file) else hash_digits(statement)
     if not statement_id and not _is_entry_number(statement):
         stop(f"{statement}: is neither a file, an entry's number nor an id of 64 hexadecimal digits", EXIT_USAGE)
     beside = out.with_suffix(STATEMENT_SUFFIX)
@@ -403,7 +404,7 @@ def proof(
             data = client.proof(statement_id, wait_s=wait_s, further=further)
             raw = client.statement(statement_id).raw
     files = [(out, data, PUBLIC_FILE_MODE)]
-    if not (beside.exists() and beside.read_bytes() == raw):
+    if read_if_present(beside) != raw:
         files.append((beside, raw, PUBLIC_FILE_MODE))
     write_all_or_none(*files)
     click.echo(f"{out}: verify with: {command('verify', out, '--policy', 'POLICY')}")
@@ -423,7 +424,7 @@ def _prove_from_archive(archive: str, policy: bytes, id_or_entry: str | int) -> 
     from comity._ledger.tlog.proof import format_proof
 
     source = ArchiveSite(archive) if archive.startswith(("http://", "https://")) else ArchiveFolder(archive)
-    if isinstance(source, ArchiveFolder) and not Path(archive).is_dir():
+    if isinstance(source, ArchiveFolder) and not is_dir(archive):
         stop(f"{archive}: there is no such folder", EXIT_UNAVAILABLE)
 
     try:

@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 
 from comity._api.runtime.store_record import StoreRecord
+from comity._ledger.paths import exists, raise_unless_absent
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
@@ -38,12 +39,12 @@ def claim_store(config: Path, folder: Path) -> None:
 @contextmanager
 def keeping_owner(config: Path, folder: Path) -> Iterator[None]:
     """Give what root writes to a store and its record to the store's owner, or on a new disk to that of `config`."""
-    owner = folder.stat() if folder.exists() and folder.stat().st_uid else config.stat()
+    owner = folder.stat() if exists(folder) and folder.stat().st_uid else config.stat()
     try:
         yield
     finally:
         if owner.st_uid and os.geteuid() == 0:
-            for top in filter(Path.exists, (folder.resolve(), StoreRecord.beside(config).path.parent)):
-                for _, _, names, descriptor in os.fwalk(top):
+            for top in filter(exists, (folder.resolve(), StoreRecord.beside(config).path.parent)):
+                for _, _, names, descriptor in os.fwalk(top, onerror=raise_unless_absent):
                     for name in (".", *names):
                         os.chown(name, owner.st_uid, owner.st_gid, dir_fd=descriptor, follow_symlinks=False)

@@ -138,6 +138,7 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import SCHEMAS
 from comity._contracts.queries.endings import VERDICT
 from comity._contracts.queries.kinds import UnknownKindError, select_kinds
+from comity._ledger.paths import is_file
 from comity._nodes.config.declared import read_fields, read_table
 from comity._nodes.config.routine import read_routine
 from comity._nodes.config.table import ConfigTable, read_config
@@ -264,7 +265,7 @@ def _require_tls(table: ConfigTable, key: str, address: str, has_tls: bool) -> N
 
 def _optional_file(table: ConfigTable, key: str) -> Path | None:
     path = table.file(key) if key in table else None
-    if path is not None and not path.is_file():
+    if path is not None and not is_file(path):
         raise table.fault(key, f"{path} is not a file")
     return path
 

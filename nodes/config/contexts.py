@@ -12,6 +12,7 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, 
 from comity._ledger.keys.token_uri import SCHEME
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
+from comity._ledger.paths import is_file, matching
 
 FOLDER_VARIABLE = "COMITY_CONTEXTS"
 NAME_VARIABLE = "COMITY_CONTEXT"
@@ -48,13 +49,14 @@ class ContextFolder:
         self.path = path or Path(os.environ.get(FOLDER_VARIABLE) or Path(click.get_app_dir("comity"), "contexts"))
 
     def names(self) -> list[str]:
-        return sorted(each.stem for each in self.path.glob("*.toml") if _is_name(each.stem))
+        return sorted(each.stem for each in matching(self.path, "*.toml") if _is_name(each.stem))
 
     def current(self) -> str:
         """Return the name that `use` has stored, or an empty text."""
         file = self.path / _CURRENT
-        # A service may be unable to enter its home folder, in which case `Path.is_file` raises an error.
-        return _read(file).decode("utf-8-sig", "replace").strip() if os.path.isfile(file) else ""
+        if self.path.is_relative_to(home := os.path.expanduser("~")) and not os.access(home, os.X_OK):
+            return ""  # a service that may not enter its home folder cannot have saved a context there
+        return _read(file).decode("utf-8-sig", "replace").strip() if is_file(file) else ""
 
     def selected(self) -> str:
         return os.environ.get(NAME_VARIABLE) or self.current()
@@ -103,7 +105,7 @@ class ContextFolder:
 
     def _existing_file(self, name: str) -> Path:
         file = self._file(name)
-        if not file.is_file():
+        if not is_file(file):
             known = ", ".join(self.names()) or "none, and `comity context add` makes one"
             raise click.UsageError(f"there is no context {name} in {self.path}; it has {known}")
         return file

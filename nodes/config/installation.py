@@ -53,6 +53,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import exists
 from comity._nodes.config.gateway_rules import default_tls
 from comity._nodes.config.table import MAX_PORT, Address, ConfigTable, parse_address, read_config
 from comity._nodes.config.url import read_url
@@ -148,7 +149,7 @@ class Installation:
 
     @property
     def is_founded(self) -> bool:
-        return (self.folder / "genesis.cbor").exists()
+        return exists(self.folder / "genesis.cbor")
 
     @property
     def keys(self) -> Path:

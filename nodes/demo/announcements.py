@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
+from comity._ledger.paths import exists
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.processes import NodeProcess
 
@@ -24,7 +25,7 @@ def advice_on_commands(contexts: Path) -> Iterator[str]:
     """Yield the lines that prepare a second terminal, and that lead to a truck's and a carrier's first calls."""
     yield "For commands and programs, take a role in another terminal:"
     programs = Path(sys.executable).parent
-    is_installed_here = (programs / "comity").exists()
+    is_installed_here = exists(programs / "comity")
     if is_installed_here and shutil.which("comity") is None:
         yield f'  export PATH={shlex.quote(str(programs))}:"$PATH"'
     yield f"  export COMITY_CONTEXTS={shlex.quote(str(contexts))}"

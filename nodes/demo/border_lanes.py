@@ -18,6 +18,7 @@ from comity._api.client.http import AsyncClient, RejectedStatement, Retry, Token
 from comity._api.client.onboard import OnboardDevice
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.keys.loader import private_key
+from comity._ledger.paths import exists
 from comity._nodes.demo.authoring.scenario import Post
 from comity._nodes.demo.contexts import key_file
 from comity._nodes.demo.lane_photos import lane_photo
@@ -138,7 +139,7 @@ async def running_lane(
     side = next(each for each in running.network.authorities if each.name == post.authority)
     terminal = f"{side.country.lower()}/{post.name}/{way.lower()}-{number}"
     file, folder = key_file(root, terminal), root / "lanes" / terminal.replace("/", "-")
-    if not file.exists():
+    if not exists(file):
         write_new(file, PrivateKey.generate().to_pem())
     key = private_key(file)
     enrolment = {"key": key.public.cose_key, "roles": ["terminal"], "steps": [*_SIGNS[way]]}

@@ -19,6 +19,7 @@ from comity._contracts.official_documents.kinds import BY_AGENCY
 from comity._ledger import cbor
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.keys.loader import private_key
+from comity._ledger.paths import descendants, exists, is_dir, is_file
 from comity._nodes.config import ConfigError
 from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.config.founding_parameters import with_recommended_values
@@ -38,7 +39,7 @@ _PUBLISHED_URLS = {"kz-kgd": "http://127.0.0.1:8080", "cn-gacc": "http://127.0.0
 def create_trial(directory: Path, owner: int) -> None:
     """Create the network unless it exists. Empty folders stay in place, because containers may have them mounted."""
     unfinished = directory / _UNFINISHED
-    if unfinished.exists() or not any(each.is_file() for each in directory.rglob("*")):
+    if exists(unfinished) or not any(is_file(each) for each in descendants(directory)):
         directory.mkdir(parents=True, exist_ok=True)
         unfinished.touch()
         scenario = load_scenario(shipped_scenario())
@@ -55,14 +56,14 @@ def create_trial(directory: Path, owner: int) -> None:
                 documents=True,
             )
             _write_registrars(network, _write_contexts(network, scenario))
-            for path in sorted(network.directory.rglob("*")):
+            for path in descendants(network.directory):
                 target = directory / path.relative_to(network.directory)
-                target.mkdir(exist_ok=True) if path.is_dir() else shutil.copy(path, target)
+                target.mkdir(exist_ok=True) if is_dir(path) else shutil.copy(path, target)
         unfinished.unlink()
-    if not (directory / "network.toml").exists():
+    if not exists(directory / "network.toml"):
         raise ConfigError(f"{directory}: has files, but no network: move them away")
     for name in ("validators", "gateways", "registrars"):
-        for path in (directory / name).rglob("*"):
+        for path in descendants(directory / name):
             with suppress(FileNotFoundError):  # the nodes may be running
                 if path.lstat().st_uid != owner:
                     os.lchown(path, owner, owner)
@@ -101,7 +102,7 @@ def _write_registrars(network: Network, enrolments: list[tuple[str, str, str, di
 
 def act_as_registrars(folder: Path, print_line: Callable[[str], None]) -> None:
     """Publish the envelope keys, enrol the gateways and the contexts, and then grant every request, until an error."""
-    if not (folder / _SIDES).exists():
+    if not exists(folder / _SIDES):
         raise ConfigError(f"{folder}: is not the folder `registrars` of a trial network, so nobody is enrolled")
     sides: Any = cbor.decode((folder / _SIDES).read_bytes())
     with ExitStack() as stack:

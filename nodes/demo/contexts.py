@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from comity._ledger.paths import exists
 from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.demo.authoring.scenario import Participant, Scenario
 from comity._nodes.demo.network import RunningNetwork
@@ -35,7 +36,7 @@ def write_contexts(root: Path, scenario: Scenario, running: RunningNetwork) -> P
             if scenario.participants[truck.id].authority == side.name:
                 signers["truck"] = (truck.id, key_file(root, truck.id))
         trust = running.network.directory / "policy" / f"{side.name}.trust"
-        policy = str(trust) if trust.exists() else ""  # the first releases wrote none
+        policy = str(trust) if exists(trust) else ""  # the first releases wrote none
         for role, (participant, key) in signers.items():
             name = f"{side.country.lower()}-{role}"
             folder.save(Context(name, (running.url(side.name),), participant, str(key), policy))

@@ -14,6 +14,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from xml.etree import ElementTree
 
+from comity._ledger.paths import matching
+
 _SAMPLES = Path(__file__).parent / "scenarios" / "national"
 _BEIJING = datetime.timezone(datetime.timedelta(hours=8))
 _FIRST_SERIAL = 8_000
@@ -116,7 +118,7 @@ class NationalSystem(ABC):
 
     def work(self) -> None:
         """Consume the drafts that have arrived, and write half a message."""
-        for path in sorted(self._inbound.glob("[!.]*.xml")):
+        for path in matching(self._inbound, "[!.]*.xml"):
             reference = ElementTree.parse(path).findtext(f".//{{*}}{self._reference_element}") or ""
             path.rename(self.folder / path.name)
             self.received[reference] += 1

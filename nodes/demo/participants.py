@@ -10,6 +10,7 @@ from comity._api.client.http import AsyncClient, NotCopied, NotFound
 from comity._api.client.sdk.connection import AsyncConnection, connect_async
 from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
 from comity._ledger.algorithms import PrivateKey
+from comity._ledger.paths import exists
 from comity._nodes.demo.checks.archive import CommandResult, run_comity
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.steps import CheckFailed, require
@@ -75,7 +76,7 @@ class Participants:
     async def command(self, who: str, *arguments: str, gateway_option: str = "--gateway") -> CommandResult:
         """Run `comity` as a participant. It must succeed."""
         key = self._work / f"{who.replace('/', '-')}.key"
-        if not key.exists():
+        if not exists(key):
             key.write_bytes(self.keys[who].to_pem())
         caller = (gateway_option, self.running.url(self.side_of(who)), "--as", who, "--key", str(key))
         ended = await asyncio.to_thread(run_comity, *arguments, *caller)

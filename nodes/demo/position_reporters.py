@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, Final, Protocol
 
 from comity._api.client.sender.queue import Queue
+from comity._ledger.paths import exists
 from comity._ledger.statement import Statement, parse_statement
 from comity._nodes.demo.authoring.scenario import Position
 from comity._nodes.demo.authoring.story import ScriptStep
@@ -119,7 +120,7 @@ class ReportingTruck:
 
     def _statements_in_outbox(self) -> list[Statement]:
         path = self._bridge.outbox_of(self.participant)
-        if not path.exists():
+        if not exists(path):
             return []
         with closing(Queue(path)) as queue:
             return [parse_statement(each.raw) for each in queue.signed()]

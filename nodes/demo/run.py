@@ -22,7 +22,7 @@ from typing import Any, Final, NamedTuple
 from rich.console import Console
 
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE
-from comity._ledger.folders import is_vacant
+from comity._ledger.paths import exists, is_file, is_vacant
 from comity._nodes.demo.authoring.scaling import with_crossings
 from comity._nodes.demo.authoring.scenario import SHIPPED, Scenario, ScenarioTiming, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
@@ -171,14 +171,14 @@ def _scenario(options: DemoOptions) -> Scenario:
 
 
 def _program(options: DemoOptions) -> _Program | None:
-    return None if options.scenario is None or options.scenario.is_file() else _PROGRAMS.get(str(options.scenario))
+    return None if options.scenario is None or is_file(options.scenario) else _PROGRAMS.get(str(options.scenario))
 
 
 def _scenario_file(named: Path | None) -> Path:
     """Resolve a scenario argument: a file, or the name of an installed scenario."""
     if named is None:
         return shipped_scenario()
-    return shipped_scenario(str(named)) if str(named) in SHIPPED and not named.exists() else named
+    return shipped_scenario(str(named)) if str(named) in SHIPPED and not exists(named) else named
 
 
 def _root(options: DemoOptions) -> tuple[Path, bool]:

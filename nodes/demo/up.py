@@ -34,6 +34,7 @@ from comity._contracts.registry.record import MAX_KEYS
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
+from comity._ledger.paths import exists
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values
 from comity._nodes.demo.announcements import advice_on_commands, interfaces, report_ended_servers
@@ -133,7 +134,7 @@ async def demonstration(
     and a mixed fleet, and connectors take the routine steps of the records that this function allows.
     """
     scenario = load_scenario(shipped_scenario())
-    is_new = not (root / "network").exists()
+    is_new = not exists(root / "network")
     history_days = history_days if is_new else 0
     if _routine is not None:
         scenario = replace(scenario, parameters={**scenario.parameters, "corridor": pilot_corridor().text()})
@@ -298,7 +299,7 @@ async def _serve(root: Path, options: UpOptions, print_line: Callable[[str], Non
     """Run the network and its traffic until cancelled."""
     print_line("Two authorities start, each with its validators and a gateway.")
     changed = (lambda _: None) if options.quiet else _counts_printer(print_line)
-    if options.history_days and not (root / "network").exists():
+    if options.history_days and not exists(root / "network"):
         print_line(f"They first verify and execute {options.history_days} days of simulated traffic.")
     starting = demonstration(
         root,
@@ -362,7 +363,7 @@ def _counts_printer(print_line: Callable[[str], None]) -> Callable[[TrafficCount
 
 def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: int = DEFAULT_VALIDATORS) -> Network:
     folder = root / "network"
-    if folder.exists():
+    if exists(folder):
         return load_network(folder)
     network = init_network(
         folder,
@@ -401,7 +402,7 @@ def _keys(root: Path, network: Network, scenario: Scenario) -> dict[str, Private
         if participant.id in keys:
             continue
         file = key_file(root, participant.id)
-        if not file.exists():
+        if not exists(file):
             write_new(file, PrivateKey.generate(COSE_ALGORITHMS[participant.algorithm]).to_pem())
         keys[participant.id] = private_key(file)
     return keys

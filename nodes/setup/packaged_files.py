@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+from comity._ledger.paths import descendants, is_dir, is_file
+
 # By folder in the wheel: its place in a checkout, and which of its files are packaged. pyproject.toml has the same.
 _FOLDERS = {
     "": ("docs/examples", "*"),
@@ -14,10 +16,10 @@ _FOLDERS = {
 def packaged_files() -> dict[str, Path]:
     """Return each file by its name in the package, such as `watch/alerts.yaml`."""
     root = Path(__file__).resolve().parents[2]
-    folders = {"": ("_examples", "*")} if (root / "_examples").is_dir() else _FOLDERS
+    folders = {"": ("_examples", "*")} if is_dir(root / "_examples") else _FOLDERS
     return {
         (name / path.relative_to(root / folder)).as_posix(): path
         for name, (folder, pattern) in folders.items()
-        for path in sorted((root / folder).rglob(pattern))
-        if path.is_file()
+        for path in descendants(root / folder, pattern)
+        if is_file(path)
     }

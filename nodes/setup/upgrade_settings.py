@@ -12,6 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from comity._api.runtime.name_lookup import is_ip_address
+from comity._ledger.paths import exists, matching
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program, load_installation
 from comity._nodes.config.table import parse_address, read_config
@@ -187,8 +188,8 @@ def _installed_program(
 ) -> Iterator[SettingChange]:
     """Check a draft of the file that `comity install apply` would write for a program."""
     home, name = site.folder / program.folder, f"{program.stem}.toml"
-    has_file = (home / name).exists()
-    if not has_file and ((home / ADOPTED).exists() or program.kind == "gateways"):
+    has_file = exists(home / name)
+    if not has_file and (exists(home / ADOPTED) or program.kind == "gateways"):
         advice = f"only the machine {program.machine} has its whole file, so ask for the plan there too, with {name}."
         yield SettingChange(source, advice)
         return
@@ -196,7 +197,7 @@ def _installed_program(
     own = read_config(home / name).rest() if has_file else {}
     settings = with_defaults(programs.source_settings(site, own, managed), initial)
     # Links, so that no private key is copied.
-    links = {each.name: each for each in home.glob("*") if each.name != name} | {programs.TRUST_FILE: site.trust}
+    links = {each.name: each for each in matching(home) if each.name != name} | {programs.TRUST_FILE: site.trust}
     links |= {programs.GATEWAY_CA: site.gateway_ca} if site.gateway_ca else {}
     with TemporaryDirectory() as folder:
         draft = Path(folder).resolve()

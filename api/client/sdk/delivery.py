@@ -44,6 +44,7 @@ from comity._api.client.sender.spare import hold_in_memory, pending_twin
 from comity._api.client.sender.verdicts import OTHER_LEDGER, Handling, classify, is_from_gateway
 from comity._api.client.track import Track
 from comity._ledger.errors import Misuse
+from comity._ledger.paths import exists
 from comity._ledger.statement import Statement, parse_statement
 
 # Waiting for the outbox's lock stops an event loop, and with it the deadlines of all its calls.
@@ -423,7 +424,7 @@ def _warn_of_loss(queue: Queue) -> None:
 def _open(folder: Path, identity: Identity, lock_wait_s: float) -> Queue:
     queue = open_queue(folder, identity.participant, lock_wait_s)
     track = path_of(folder, identity.participant, ".track")
-    if track.exists() and track.stat().st_size:  # an `OnboardDevice` has left positions unsigned, or still records
+    if exists(track) and track.stat().st_size:  # an `OnboardDevice` has left positions unsigned, or still records
         try:
             with suppress(OutboxLocked), closing(Track(folder, identity.participant, queue)) as left:
                 left.close_batch(identity.sign)

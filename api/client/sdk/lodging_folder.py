@@ -10,18 +10,19 @@ from comity._api.documents.formats.lodging import Lodgement
 from comity._contracts.declaration.private_fields import ENVELOPE
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file, sync, write_new_file
 from comity._ledger.cbor import decode, encode
+from comity._ledger.paths import matching, read_if_present
 from comity._ledger.statement import Statement, parse_statement
 
 
 def saved_openings(out: Path, statement: Statement) -> bytes:
     """Return what opens a statement's sealed fields, or nothing if the folder lacks it."""
     path = _path(out, statement, ".openings")
-    return path.read_bytes() if path.is_file() else b""
+    return read_if_present(path) or b""
 
 
 def saved_statements(out: Path, kind: str, ucr: str) -> list[Statement]:
     """Return the statements of this kind that earlier calls have seen recorded."""
-    paths = sorted(out.glob(f"{_stem(ucr)}.*.cose"))
+    paths = matching(out, f"{_stem(ucr)}.*.cose")
     statements = (parse_statement(path.read_bytes()) for path in paths)
     return [each for each in statements if (each.kind, each.sub) == (kind, ucr)]
 
@@ -29,7 +30,7 @@ def saved_statements(out: Path, kind: str, ucr: str) -> list[Statement]:
 def saved_file_hashes(out: Path, statement: Statement) -> dict[bytes, bytes]:
     """Return the statement's `Lodgement.opened_files`, or nothing if the folder lacks them."""
     path = _path(out, statement, ".hashes")
-    pairs: Any = decode(path.read_bytes()) if path.is_file() else ()
+    pairs: Any = () if (data := read_if_present(path)) is None else decode(data)
     return dict(pairs)
 
 

@@ -25,7 +25,8 @@ from comity._contracts.payloads import SCHEMAS, validate_signable
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.errors import LedgerError, Malformed, Misuse
-from comity._ledger.keys.loader import private_key
+from comity._ledger.keys.loader import parse_key_location, private_key
+from comity._ledger.paths import is_file
 from comity._ledger.statement import CTI_BYTES, Statement, is_participant_id, sign_statement
 from comity._ledger.tlog.policy import is_trust_file, parse_policy
 from comity._ledger.tlog.trust import parse_trust_file
@@ -136,7 +137,8 @@ class Identity:
         self.genesis_sha256 = genesis_sha256_of(file.genesis.encode())
         self.founded_ms = file.genesis.time_ms
         self.trust = FollowedTrust(data, folder)
-        self._key_file = Path(key).absolute() if isinstance(key, str | os.PathLike) and os.path.isfile(key) else None
+        place = parse_key_location(os.fspath(key)) if isinstance(key, str | os.PathLike) else None
+        self._key_file = place.absolute() if isinstance(place, Path) and is_file(place) else None
         self._key_version = self._version()
         self._key = private_key(os.fspath(key)) if isinstance(key, str | os.PathLike) else key
         self.tokens = TokenSigner(

@@ -24,6 +24,7 @@ from comity._api.client.sender.repair import newest_seq, repair
 from comity._api.client.sender.schema import FORMAT, Damage
 from comity._api.client.sender.tally import Tally, read_tally, start_tally, try_lock, write_tally
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, sync
+from comity._ledger.paths import exists
 
 LOCK_WAIT_S = 10.0
 # A program may start only to report an incident, which must not wait for another one's lock.
@@ -208,7 +209,7 @@ class Database:
             self._connection = schema.connect(":memory:")
             schema.migrate(self._connection, 0)
             return self._connection
-        if not self.path.exists():
+        if not exists(self.path):
             if self._tally is None:
                 start_tally(self._tally_file, first := Tally(FORMAT, 0, 0))
                 self._tally = first
@@ -217,7 +218,7 @@ class Database:
             with suppress(OSError):
                 sync(self.path.parent.parent)
         expected_seq = self._expected_seq
-        if Path(f"{self.path}-wal").exists():  # release 0.6.0 was killed, or still runs
+        if exists(f"{self.path}-wal"):  # release 0.6.0 was killed, or still runs
             expected_seq = max(expected_seq, newest_seq(self.path))
         _check_header(self.path)
         self._inode, self._connection = _inode_of(self.path), schema.connect(str(self.path))

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from comity._api.client.sender.schema import PAGE_BYTES
+from comity._ledger.paths import read_if_present
 
 _TABLE_LEAF, _LEAF_HEADER_BYTES = 13, 8
 _LOCAL_MAX_BYTES, _LOCAL_MIN_BYTES = PAGE_BYTES - 35, (PAGE_BYTES - 12) * 32 // 255 - 23
@@ -46,7 +47,7 @@ def rows_of(path: Path) -> Iterator[tuple[int, list[Any]]]:
 
 def _logged_pages(path: Path) -> dict[int, bytes]:
     """Return the committed pages in a write-ahead log of release 0.6.0. SQLite itself stops at the first bad one."""
-    data = path.read_bytes() if path.exists() else b""
+    data = read_if_present(path) or b""
     committed: dict[int, bytes] = {}
     pending: dict[int, bytes] = {}
     frame_bytes = _FRAME_HEADER_BYTES + PAGE_BYTES

@@ -20,6 +20,7 @@ from comity._api.client.sender.tally import Tally
 from comity._api.protocol.problems import type_of
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, sync
 from comity._ledger.errors import Malformed
+from comity._ledger.paths import matching
 from comity._ledger.statement import parse_statement
 
 DAMAGED = "outbox_damaged"
@@ -43,7 +44,7 @@ def repair(path: Path, cause: str, tally: Tally | None, disconnect: Callable[[],
     `disconnect` closes the file. It is called late, because SQLite then discards a damaged write-ahead log.
     """
     new = path.with_name(f"{path.name}.new")
-    copies = sorted(int(each.suffix[1:]) for each in path.parent.glob(f"{path.name}.damaged.*") if _is_copy(each))
+    copies = sorted(int(each.suffix[1:]) for each in matching(path.parent, f"{path.name}.damaged.*") if _is_copy(each))
     aside = path.with_name(f"{path.name}.damaged.{max(copies, default=0) + 1}")
     new.unlink(missing_ok=True)
     new.touch(PRIVATE_FILE_MODE)

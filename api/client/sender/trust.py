@@ -53,7 +53,7 @@ class FollowedTrust:
         self._saved = folder and folder / FILE_NAME
         self._refreshed_s = -math.inf
         if self._saved is not None and is_trust_file(data):
-            with suppress(OSError, LedgerError):  # the given file wins unless the saved one continues it
+            with suppress(FileNotFoundError, LedgerError):  # the given file wins unless the saved one continues it
                 self.data = trust_policy(data).trust.updated(trust_policy(self._saved.read_bytes()).trust).encode()
 
     @property

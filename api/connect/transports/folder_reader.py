@@ -14,6 +14,7 @@ from comity._api.connect.dead_letters import REASON_SUFFIX, DeadLetters, plain_f
 from comity._api.connect.inputs.documents import is_incomplete
 from comity._api.connect.inputs.inbox import LeftFile
 from comity._api.documents.formats.interface import MAX_FILE_BYTES
+from comity._ledger.paths import matching
 
 _UNFINISHED_SUFFIXES = (".part", ".partial", ".tmp", ".filepart", ".crdownload", "~", REASON_SUFFIX)
 _TAKEN = re.compile(r"\.[0-9a-f]{8}\.taken-.*", re.DOTALL)
@@ -123,7 +124,7 @@ class FolderReader:
     def _look(self, now_s: float) -> None:
         files, others = _listing(self._folder.path)
         before, self._seen = self._seen, {}
-        for path in sorted(self._folder.path.glob(".*.taken-*")):
+        for path in matching(self._folder.path, ".*.taken-*"):
             if _TAKEN.fullmatch(path.name):
                 self._seen[path] = before.get(path, ((0, 0), now_s))
         for path, status in files:

@@ -21,6 +21,7 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.messages import Message, message_of
 from comity._ledger.parsing.table import parse_csv_table
 from comity._ledger.parsing.text import UnparsableInput
+from comity._ledger.paths import exists, is_dir, matching
 
 MAX_TABLE_BYTES = 4 * 1024 * 1024
 _COLUMNS = {"code": ("code",), "standard": ("standard",), "only": ("only",), "name": ("name",)}
@@ -78,16 +79,16 @@ class CodeTables:
         """Return the table in `<name>.csv`. Names start with the country or union, as in `cn-units`."""
         if name not in self._cache:
             replacement = None if self._folder is None else self._folder / f"{name}.csv"
-            path = replacement if replacement is not None and replacement.exists() else built_in_tables()[name]
+            path = replacement if replacement is not None and exists(replacement) else built_in_tables()[name]
             self._cache[name] = _load(name, path)
         return self._cache[name]
 
     def check(self) -> None:
         """Load every table of the operator's folder. Raise FormatError if one is wrong or replaces nothing."""
-        if self._folder is not None and not self._folder.is_dir():
+        if self._folder is not None and not is_dir(self._folder):
             raise FormatError("bad_table", Message("import.table_folder", got=self._folder))
         known = built_in_tables()
-        for path in sorted(self._folder.glob("*.csv")) if self._folder is not None else ():
+        for path in matching(self._folder, "*.csv") if self._folder is not None else ():
             if path.stem not in known:
                 message = Message("import.table_name", choices=", ".join(sorted(known)))
                 raise FormatError("bad_table", message, found=Message("import.code_table", name=path))
@@ -96,7 +97,7 @@ class CodeTables:
 
 def built_in_tables() -> dict[str, Path]:
     """Return the files of the built-in tables by name."""
-    return {path.stem: path for path in Path(__file__).parent.glob("*/codes/*.csv")}
+    return {path.stem: path for path in matching(Path(__file__).parent, "*/codes/*.csv")}
 
 
 def _load(name: str, path: Path) -> CodeTable:

@@ -24,6 +24,7 @@ from comity._api.messages import Message, located, message_of
 from comity._ledger.parsing.text import UnparsableInput, WrongEncoding
 from comity._ledger.parsing.toml_table import read_limited
 from comity._ledger.parsing.toml_text import TomlSyntaxError, TomlText
+from comity._ledger.paths import is_dir
 
 MAX_PROFILE_BYTES = 2 * 1024 * 1024
 MAX_PROFILE_SECTIONS = 5_000
@@ -42,7 +43,7 @@ def load_profiles(path: Path) -> tuple[Profile, ...]:
     """Read a profile, or all `.toml` files of a folder. Raises FormatError."""
     try:
         files = [path]
-        if path.is_dir():
+        if is_dir(path):
             # Editors keep lock and backup files beside the one that is open.
             listed = (each for each in path.iterdir() if not each.name.startswith((".", "~")))
             files = sorted(each for each in listed if each.suffix.lower() == ".toml")

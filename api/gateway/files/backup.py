@@ -34,6 +34,7 @@ from comity._api.gateway.files.storage.journal import rows_of
 from comity._api.gateway.files.store import DAMAGED, INDEX, subject_in
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, lock_exclusively, replace_file, sync
 from comity._ledger.errors import LedgerError, Misuse
+from comity._ledger.paths import LOST_AND_FOUND, exists, is_dir, is_file, matching, read_if_present
 
 Progress = Callable[[int, int], None]
 
@@ -72,11 +73,11 @@ class CopyReport:
 
 def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
     """Bring `backup` up to date with a gateway's `folder`. Raises Misuse or OSError."""
-    if not (folder / INDEX).is_file():
+    if not is_file(folder / INDEX):
         raise Misuse(f"{folder}: no gateway has used this folder yet, or its disk is not mounted")
     if backup.resolve().is_relative_to(folder.resolve()):
         raise Misuse(f"{backup}: expected a folder outside {folder}, on another disk")
-    if not (backup / BACKUP_LOCK).exists() and has_content(backup):
+    if not exists(backup / BACKUP_LOCK) and has_content(backup):
         raise Misuse(f"{backup}: is neither empty nor a backup of attachments")
     report = CopyReport()
     with locked(backup, BACKUP_LOCK, "another backup or restore is using it"):
@@ -130,12 +131,12 @@ def _completed_s(backup: Path) -> int:
     """Return when the last complete run ended. Earlier releases left only file times, which copying may change."""
     with suppress(ValueError, TypeError, KeyError):
         return int(json.loads((backup / COMPLETE).read_bytes())["time_s"])
-    return int(min(path.stat().st_mtime for path in (backup / COMPLETE, backup / HOLDS) if path.exists()))
+    return int(min(path.stat().st_mtime for path in (backup / COMPLETE, backup / HOLDS) if exists(path)))
 
 
 def _read_list(backup: Path, prefix: str) -> set[str]:
-    path = backup / FILE_LISTS / prefix
-    return set(filter(_is_hash, path.read_text("ascii", "replace").split())) if path.exists() else set()
+    listed = read_if_present(backup / FILE_LISTS / prefix) or b""
+    return set(filter(_is_hash, listed.decode("ascii", "replace").split()))
 
 
 def _write_list(backup: Path, prefix: str, names: set[str]) -> None:
@@ -152,8 +153,7 @@ def _count_files(root: Path) -> int:
 def _inventory(backup: Path) -> tuple[list[str], int, bool]:
     """Return the databases and the number of files of the last complete run, and whether it listed them."""
     try:
-        marker = backup / COMPLETE
-        inventory = json.loads(marker.read_bytes() or "{}") if marker.exists() else {}
+        inventory = json.loads(read_if_present(backup / COMPLETE) or "{}")
         return (
             [str(name) for name in inventory.get("databases", ())],
             int(inventory.get("files", 0)),
@@ -165,7 +165,7 @@ def _inventory(backup: Path) -> tuple[list[str], int, bool]:
 
 def _ruined_databases(backup: Path) -> list[str]:
     """Return the names of the backup's databases that have vanished, or are no databases any more."""
-    present = (name for name in (HOLDS, ERASURES, INDEX) if (backup / name).exists())
+    present = (name for name in (HOLDS, ERASURES, INDEX) if exists(backup / name))
     return sorted(name for name in {*_inventory(backup)[0], *present} if not _is_database(backup / name))
 
 
@@ -190,11 +190,11 @@ def _is_paused(folder: Path) -> bool:
     return bool(_select(folder / INDEX, "settings", "SELECT 1 FROM {} WHERE name IN (?, ?, ?)", *settings.PAUSES))
 
 
-def record_losses(index: AttachmentIndex, hashes: Iterable[bytes], exists: Callable[[bytes], bool]) -> None:
+def record_losses(index: AttachmentIndex, hashes: Iterable[bytes], is_stored: Callable[[bytes], bool]) -> None:
     """Record the loss of indexed files that a listing lacks, unless a second look finds them."""
     for sha256 in hashes:
         with index.locked(sha256):
-            if index.find(sha256) is not None and not exists(sha256):
+            if index.find(sha256) is not None and not is_stored(sha256):
                 index._record_loss(sha256)
 
 
@@ -291,7 +291,7 @@ def _claim_databases(folder: Path, backup: Path) -> None:
 
 def remove_unfinished(root: Path, prefix: str) -> None:
     """Remove what a killed run was writing. It has no name by which an erasure could find it."""
-    for path in (root / prefix).glob(".*.part"):
+    for path in matching(root / prefix, ".*.part"):
         path.unlink()
 
 
@@ -310,8 +310,8 @@ def _back_up_prefix(folder: Path, backup: Path, prefix: str, held: Mapping[str, 
         remove_unless_held(backup, removed, held, report)
     if absent := indexed - present:
         with closing(AttachmentIndex(folder / INDEX)) as index:
-            record_losses(index, map(bytes.fromhex, absent), lambda each: (folder / prefix / each.hex()).exists())
-    vanished = {name for name in saved - present - deleted if not (folder / DAMAGED / name).exists()}
+            record_losses(index, map(bytes.fromhex, absent), lambda each: exists(folder / prefix / each.hex()))
+    vanished = {name for name in saved - present - deleted if not exists(folder / DAMAGED / name)}
     report.lost += sorted(vanished | (_deleted(backup, prefix) - deleted - _pending(folder, prefix)))
 
 
@@ -346,12 +346,12 @@ def damaged_files(backup: Path, progress: Progress) -> list[str]:
 
 
 def _check_restore(backup: Path, folder: Path) -> None:
-    if not (backup / COMPLETE).is_file():
+    if not is_file(backup / COMPLETE):
         raise Misuse(
             f"{backup}: is not a complete backup of attachments. If it was one, and has lost only its file "
             f"{COMPLETE}, create that as an empty file"
         )
-    if folder.is_dir() and _databases(folder) and not _continues(folder, backup):
+    if is_dir(folder) and _databases(folder) and not _continues(folder, backup):
         if _identity(folder) and not _identity(backup):
             raise Misuse(f"{backup}: has no {IDENTITY}. If it is the backup of {folder}, copy that file from there")
         raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
@@ -365,7 +365,7 @@ def _lacking_databases(backup: Path, folder: Path) -> list[Path]:
 
 def _journaled_deletions(folder: Path) -> set[str]:
     """Return the deletions that a folder without its index still knows."""
-    entries = () if _is_database(folder / INDEX) else (folder / JOURNAL / DELETIONS).glob("*/*")
+    entries = () if _is_database(folder / INDEX) else matching(folder / JOURNAL / DELETIONS, "*/*")
     return {row[0] for path in entries for row in rows_of(DELETIONS, path.name, path.read_bytes())}
 
 
@@ -389,10 +389,10 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         report.databases = _copy_databases([path for path in lacking if path.name != HOLDS], folder)
         if INDEX in report.damaged:
             AttachmentIndex(folder / INDEX).close()  # the gateway fills it from the files
-        if (backup / HOLDS in lacking or HOLDS in report.damaged) and not (folder / JOURNAL / HOLDS).exists():
+        if (backup / HOLDS in lacking or HOLDS in report.damaged) and not exists(folder / JOURNAL / HOLDS):
             # Without the backup's holds, every hold since the beginning must be placed again.
             _await_confirmation(folder, 0 if HOLDS in report.damaged else _completed_s(backup))
-        elif (folder / COMPLETE).exists() and not (folder / JOURNAL / HOLDS).exists():
+        elif exists(folder / COMPLETE) and not exists(folder / JOURNAL / HOLDS):
             _await_confirmation(folder, _completed_s(folder))  # somebody has copied a backup here
         if backup / HOLDS in lacking:
             report.databases += _copy_databases([backup / HOLDS], folder)
@@ -409,7 +409,7 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
 
 def pause_if_holds_are_lost(folder: Path) -> None:
     """Pause deletion in a used folder that has lost both records of its holds, so that no comparison would notice."""
-    if not _is_database(folder / HOLDS) and not any((folder / JOURNAL / HOLDS).glob("*/*")):
+    if not _is_database(folder / HOLDS) and not any(matching(folder / JOURNAL / HOLDS, "*/*")):
         AttachmentIndex(folder / INDEX).close()  # it may be lost too
         _await_confirmation(folder, 0)
 
@@ -423,7 +423,7 @@ def _await_confirmation(folder: Path, backup_s: int) -> None:
 def _forget_lost_journals(folder: Path) -> None:
     """A backup has no journals. The gateway writes them anew, and must not take their absence for a rollback."""
     for journal, name in ((HOLDS, HOLDS), (ERASURES, ERASURES), (DELETIONS, INDEX)):
-        if _is_database(folder / name) and not (folder / JOURNAL / journal).exists():
+        if _is_database(folder / name) and not exists(folder / JOURNAL / journal):
             with _database(folder / name) as database, database:
                 database.execute(settings.TABLE)
                 settings.remove_setting(database, f"{settings.JOURNAL} {journal}")
@@ -440,14 +440,14 @@ def _continues(folder: Path, backup: Path) -> bool:
     """Return whether the folder is the one that was backed up, and its index, if it has one, lacks no deletion."""
     if _identity(folder) != _identity(backup):
         return False
-    has_index = (folder / INDEX).exists()
+    has_index = exists(folder / INDEX)
     return not has_index or all(
         _deleted(backup, prefix) <= _deleted(folder, prefix) | _pending(folder, prefix) for prefix in _PREFIXES
     )
 
 
 def has_content(folder: Path) -> bool:
-    return folder.is_dir() and any(path.name not in ("lost+found", BACKUP_LOCK) for path in folder.iterdir())
+    return is_dir(folder) and any(path.name not in (LOST_AND_FOUND, BACKUP_LOCK) for path in folder.iterdir())
 
 
 @contextmanager
@@ -469,7 +469,7 @@ def _names(root: Path, prefix: str) -> set[str]:
 
 
 def _deleted(root: Path, prefix: str) -> set[str]:
-    if not (root / INDEX).exists():
+    if not exists(root / INDEX):
         return set()
     bounds = bytes.fromhex(prefix), bytes.fromhex(prefix) + b"\xff" * 31
     with _database(root / INDEX) as index:
@@ -505,7 +505,7 @@ def save_verified(raw: bytes, target: Path, name: str, report: CopyReport) -> No
     except LedgerError:
         report.damaged.append(name)
         return
-    if not (target / name[:2]).exists():
+    if not exists(target / name[:2]):
         (target / name[:2]).mkdir(mode=PRIVATE_FOLDER_MODE)
         sync(target)
     replace_file(target / name[:2] / name, raw, PRIVATE_FILE_MODE)
@@ -523,7 +523,7 @@ def _database(path: Path) -> Iterator[sqlite3.Connection]:
 
 
 def _is_database(path: Path) -> bool:
-    if not path.is_file() or path.name.startswith("."):
+    if not is_file(path) or path.name.startswith("."):
         return False
     with path.open("rb") as file:
         return file.read(len(_SQLITE_HEADER)) == _SQLITE_HEADER

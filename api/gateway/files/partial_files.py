@@ -6,6 +6,7 @@ from pathlib import Path
 
 from comity._api.gateway.files.storage.interfaces import Database
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
+from comity._ledger.paths import exists, matching
 
 _MAX_PARTIAL_FILES = 64
 _ANY_SOURCE = "*"
@@ -41,7 +42,7 @@ class PartialFiles:
         if self.size(sha256, source) != offset:
             return
         path = self._path(sha256, source)
-        if not path.exists():
+        if not exists(path):
             self._evict_oldest()
         with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, PRIVATE_FILE_MODE), "ab") as file:
             file.write(part)
@@ -60,7 +61,7 @@ class PartialFiles:
             path.unlink(missing_ok=True)
 
     def discard(self, sha256: bytes, source: str = _ANY_SOURCE) -> None:
-        for path in self._directory.glob(f"{sha256.hex()}.{source}"):
+        for path in matching(self._directory, f"{sha256.hex()}.{source}"):
             path.unlink(missing_ok=True)
 
 

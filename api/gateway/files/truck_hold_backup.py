@@ -16,6 +16,7 @@ from typing import Final
 from comity._api.gateway.files.notices import LASTING_KINDS, LIFT_KEPT_S, SHARED, TABLES, ensure_folder
 from comity._api.gateway.files.storage.interfaces import Transaction
 from comity._api.gateway.files.storage.sqlite import SqliteDatabase
+from comity._ledger.paths import exists, matching
 from comity._ledger.time_format import time_text
 
 Row = tuple[str, str, str, float, str]
@@ -26,11 +27,11 @@ _HELD, _LIFTED, _ = LASTING_KINDS
 
 def files_in(root: Path) -> list[str]:
     """Return the databases of notices in a folder, relative to it."""
-    return [f"{SHARED}/{path.name}" for path in sorted((root / SHARED).glob("*.sqlite"))]
+    return [f"{SHARED}/{path.name}" for path in matching(root / SHARED, "*.sqlite")]
 
 
 def read(path: Path) -> list[Row]:
-    if not path.exists():
+    if not exists(path):
         return []
     try:
         with closing(sqlite3.connect(path)) as database:

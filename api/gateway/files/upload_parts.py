@@ -7,6 +7,7 @@ from pathlib import Path
 
 from comity._api.gateway.files.partial_files import UPLOAD_PREFIX, PartialFiles, SharedPartialFiles
 from comity._api.gateway.files.storage.interfaces import Database
+from comity._ledger.paths import exists
 
 # Beyond either number, the upload that has been idle longest is dropped.
 UNFINISHED_UPLOADS_MAX = 256
@@ -48,7 +49,7 @@ class UploadParts:
 
     def expire(self, now_s: float) -> None:
         """Drop the uploads that have not grown for a day. A part of a photo may show a person too."""
-        if self._shared is None and not self._directory.exists():
+        if self._shared is None and not exists(self._directory):
             return
         seen, self._seen = self._seen, {}
         for upload in self._files.listed():

@@ -12,6 +12,7 @@ from comity._ledger import cbor
 from comity._ledger.audit.hashed_file import HashedFile, new_file
 from comity._ledger.audit.saved_audit import read_header_bytes, read_numbers, write_head
 from comity._ledger.errors import Malformed, Misuse
+from comity._ledger.paths import exists, is_file
 
 MAGIC = b"comity audit period 1\n"
 
@@ -37,7 +38,7 @@ class SavedPeriod:
 
     def __init__(self, path: Path) -> None:
         self.path = path
-        if path.exists() and not path.is_file():
+        if exists(path) and not is_file(path):
             raise Malformed("bad_audit_state", f"{path} is not a plain file")
         with path.open("rb") as file:
             self.header = self._read_header(HashedFile(file, path))

@@ -25,6 +25,7 @@ from comity._ledger.audit.saved_audit import RECORDS_AT_ONCE
 from comity._ledger.audit.saved_states import is_increment
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue
+from comity._ledger.paths import is_file, matching
 from comity._ledger.state.statemap import root_of_sorted_leaves
 from comity._ledger.state.stateproof import leaf_hash, state_path
 from comity._ledger.tlog.entry import BlockRecord
@@ -58,7 +59,7 @@ class KeptStates:
         self.folder = folder
 
     def sizes(self) -> list[int]:
-        names = [each.name for each in self.folder.iterdir()] if self.folder.exists() else []
+        names = [each.name for each in matching(self.folder)]
         return sorted(int(name.partition(".")[0]) for name in filter(is_increment, names))
 
     def latest(self, size: int) -> int:
@@ -94,7 +95,7 @@ class KeptStates:
         with self.path(size).open("rb") as file:
             base, changes = _read_increment(file, self.path(size), size)
             deque(changes, maxlen=0)
-        if base and not self.path(base).is_file():
+        if base and not is_file(self.path(base)):
             raise WrongState(f"{self.path(base)} is missing, and later states build on it")
 
     def add(self, size: int, record: BlockRecord, records: Iterable[Record]) -> None:
@@ -119,7 +120,7 @@ class KeptStates:
             increments = []
             while size:
                 path = self.path(size)
-                if not path.is_file():
+                if not is_file(path):
                     raise WrongState(f"{path} is missing, and later states build on it")
                 size, changes = _read_increment(stack.enter_context(path.open("rb")), path, size)
                 increments.append(changes)

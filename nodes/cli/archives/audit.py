@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
+from comity._ledger.paths import exists, is_dir, is_file
 from comity._ledger.safe_text import escape_controls
 from comity._nodes.cli.archives.audit_files import write_annex, write_audited_tables, write_evidence, write_file
 from comity._nodes.cli.archives.coverage import Coverage, partial_option
@@ -259,7 +260,7 @@ def _check_options(scope: _Scope, outputs: _Outputs) -> None:
     if scope.is_period + bool(scope.join) + (scope.since is not None) > 1:
         stop("give only one of --from or --to, --join and --since", EXIT_USAGE)
     for path in (outputs.save, outputs.html, outputs.values):
-        if path is not None and not path.parent.is_dir():
+        if path is not None and not is_dir(path.parent):
             stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
 
 
@@ -269,7 +270,7 @@ def _read_inputs(
     from comity._ledger.archive.export import is_archive
 
     policy = read_policy(policy_path)
-    if not directory.is_dir():
+    if not is_dir(directory):
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
     if not is_archive(directory):
         stop(f"{directory}: is not an archive: expected `checkpoint`, `policy` and `tile` in it", EXIT_UNAVAILABLE)
@@ -441,7 +442,7 @@ def _warn_unless_replaced(page: Path) -> None:
     """When the command ends, point out a page that an earlier audit wrote. It is kept, because it may be evidence."""
 
     def written_at() -> int | None:
-        return page.stat().st_mtime_ns if os.path.isfile(page) else None
+        return page.stat().st_mtime_ns if is_file(page) else None
 
     def warn() -> None:
         if written_at() == before:
@@ -480,7 +481,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
         return [policy]
     genesis = read_genesis(genesis_path)
     try:
-        changes = split_chain(read_small_file(directory / MEMBERSHIP)) if (directory / MEMBERSHIP).exists() else []
+        changes = split_chain(read_small_file(directory / MEMBERSHIP)) if exists(directory / MEMBERSHIP) else []
         known = succeeding_policies(policy, genesis, changes)
         return [policy_for_checkpoint(read_small_file(directory / CHECKPOINT), policy, genesis, changes), *known]
     except LedgerError as error:

@@ -36,6 +36,7 @@ from comity._ledger.archive.checked_store import CheckedStore, StoreBusy, StoreD
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, write_new_file
 from comity._ledger.errors import LedgerError, Untrue
+from comity._ledger.paths import exists, is_dir
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
 from comity._nodes.cli.archives.last_read import LastRead, last_read_path, load_last_read, save_last_read
@@ -60,7 +61,7 @@ def index_path(directory: Path, folder: Path | None = None) -> Path:
 
 def _secret(version: str) -> bytes:
     path = cache_folder() / "index.key"
-    if not path.exists():
+    if not exists(path):
         path.parent.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
         with suppress(FileExistsError):
             write_new_file(path, secrets.token_bytes(_SECRET_BYTES), PRIVATE_FILE_MODE)
@@ -69,7 +70,7 @@ def _secret(version: str) -> bytes:
 
 def _migrate_last_read(path: Path) -> None:
     """Save the last checkpoint of an index of release 0.6.0, before that index is discarded."""
-    if not last_read_path(path).exists():
+    if not exists(last_read_path(path)):
         with suppress(StoreDamaged), closing(CheckedStore(path, _secret(_RELEASE_0_6_0))) as store:
             if (index := ArchiveIndex(store)).size:
                 save_last_read(path, LastRead(index.size, index.log_root, index.trusted_keys))
@@ -90,7 +91,7 @@ class IndexedArchive:
     ) -> None:
         self._directory = directory
         self._policy = parse_policy(read_policy(policy_path))
-        if not directory.is_dir():
+        if not is_dir(directory):
             stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
         if folder is not None and folder.resolve().is_relative_to(directory.resolve()):
             stop(f"--index: {folder} is inside the archive, which must contain no other files", EXIT_USAGE)

@@ -17,6 +17,7 @@ from comity._contracts.equipment.subjects import plain_subject
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import exists
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.cli.archives.coverage import Coverage, partial_option
 from comity._nodes.cli.archives.figure_options import index_options
@@ -208,7 +209,7 @@ def _write_certificates(found: list[dict[str, Any]], source: Client | ArchiveLoo
 def save_certificate(folder: Path, mrn: str, raw: bytes) -> Path:
     """Return the file that has these records. An earlier certificate is evidence, so a changed one gets a new name."""
     path, number = folder / f"{mrn}.crossing", 1
-    while path.exists():
+    while exists(path):
         if _records_of(read_small_file(path)) == _records_of(raw):
             return path
         number += 1

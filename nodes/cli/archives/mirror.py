@@ -31,6 +31,7 @@ from comity._ledger.atomic_files import replace_file
 from comity._ledger.errors import LedgerError, Misuse, Untrue
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.keys.token import KeyUnavailable
+from comity._ledger.paths import exists
 from comity._nodes.cli.archives.states import add_due_state, fetch_states, warn_of_repairs
 from comity._nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
 from comity._nodes.cli.following import followed
@@ -417,6 +418,6 @@ def _save_by_hash(folder: Path, data: bytes, suffix: str) -> Path:
     """Write data atomically to a file named by its hash, unless it exists, and return the path. Raises OSError."""
     folder.mkdir(exist_ok=True)
     path = folder / f"{sha256(data).hexdigest()[:32]}{suffix}"
-    if not path.exists():
+    if not exists(path):
         replace_file(path, data)
     return path

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import click
 
 from comity._ledger.errors import LedgerError, Malformed, Misuse
+from comity._ledger.paths import is_dir, matching
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.offline import DAY, MONTH, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -146,7 +147,7 @@ def prepare_join(directory: Path, folder: Path | None, paths: Sequence[Path]) ->
 
     kept = states_of(directory, folder)
     with exit_on_error(directory):
-        files = [each for path in paths for each in (sorted(path.glob("[!.]*")) if path.is_dir() else [path])]
+        files = [each for path in paths for each in (matching(path, "[!.]*") if is_dir(path) else [path])]
         try:
             periods = [SavedPeriod(each) for each in files if each in paths or each.suffix != ".html"]
         except Malformed as error:

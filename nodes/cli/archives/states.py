@@ -10,6 +10,7 @@ import click
 
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import is_dir
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.periods import PLACE, Span, exit_on_error, size_at, states_of
 from comity._nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
@@ -124,7 +125,7 @@ def verify_command(directory: Path, policy_path: Path, folder: Path | None, as_j
 
     kept, policy = states_of(directory, folder), parse_policy(read_policy(policy_path))
     rows: list[dict[str, Any]] = []
-    if not kept.folder.is_dir():
+    if not is_dir(kept.folder):
         stop(f"{kept.folder}: there is no such directory", EXIT_UNAVAILABLE)
     with exit_on_error(directory), exit_on_later_format():
         for size in kept.sizes():
@@ -171,7 +172,7 @@ def add_due_state(
     from comity._ledger.tlog.policy import parse_policy
 
     kept = states_of(directory, None)
-    if not create and not kept.folder.is_dir():
+    if not create and not is_dir(kept.folder):
         return
     try:
         parsed = parse_policy(policy)
@@ -216,7 +217,7 @@ def _log_of(directory: Path, policy: Policy) -> tuple[VerifiedLog, Checkpoint]:
     from comity._ledger.archive.proofs import ArchiveFolder
     from comity._ledger.archive.reader import VerifiedLog
 
-    if not directory.is_dir():
+    if not is_dir(directory):
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
     checkpoint = read_checkpoint(directory, policy)
     return VerifiedLog(ArchiveFolder(directory), checkpoint), checkpoint

@@ -24,6 +24,7 @@ from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
 from comity._ledger.errors import LedgerError, Misuse, code_of
 from comity._ledger.installation import install_command
+from comity._ledger.paths import descendants, exists, is_dir, is_file
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.cli.archives.coverage import Coverage
@@ -93,9 +94,9 @@ def write_tables(
 def given_files(paths: Sequence[Path]) -> GivenFiles:
     """Find envelopes and goods lists by their hashes. In a folder, files that are too large for either are ignored."""
     most_bytes = max(ENVELOPE.max_bytes, GOODS.max_bytes)
-    files = [path for path in paths if not path.is_dir()]
-    for folder in filter(Path.is_dir, paths):
-        files += [path for path in folder.rglob("*") if path.is_file() and path.stat().st_size <= most_bytes]
+    files = [path for path in paths if not is_dir(path)]
+    for folder in filter(is_dir, paths):
+        files += [path for path in descendants(folder) if is_file(path) and path.stat().st_size <= most_bytes]
     return GivenFiles({hashlib.sha256(read_small_file(path, most_bytes)).digest(): path for path in files})
 
 
@@ -106,20 +107,20 @@ def export_tables(
     first, last = request.days
     if first and last and first > last:
         stop(f"--to: expected {first} or later, got {last}", EXIT_USAGE)
-    if request.folder.exists() and not request.folder.is_dir():
+    if exists(request.folder) and not is_dir(request.folder):
         stop(f"--out: {request.folder} is a file: expected a folder for the tables", EXIT_USAGE)
-    if request.folder.suffix.lower() in (".csv", ".xlsx") and not request.folder.exists():
+    if request.folder.suffix.lower() in (".csv", ".xlsx") and not exists(request.folder):
         stop(f"--out: expected a folder, which gets one file for each table, got {request.folder}", EXIT_USAGE)
     library = _LIBRARIES.get(request.file_format)
     if library is not None and importlib.util.find_spec(library) is None:
         advice = f"use csv, or run {install_command('tables')}"
         stop(f"--format {request.file_format} needs {library}: {advice}", EXIT_UNAVAILABLE)
-    if not archive.is_dir():
+    if not is_dir(archive):
         stop(f"{archive}: there is no such directory", EXIT_UNAVAILABLE)
     policy = read_policy(policy_path)
     try:
         note = ArchiveFolder(archive).checkpoint()
-        changes = read_small_file(archive / MEMBERSHIP) if (archive / MEMBERSHIP).exists() else b""
+        changes = read_small_file(archive / MEMBERSHIP) if exists(archive / MEMBERSHIP) else b""
         checkpoint = verify_checkpoint(note, parse_policy(follow_membership(policy, note, genesis_path, changes)))
         with exit_on_later_format():
             coverage = Coverage.of_days(first, last, VerifiedLog(ArchiveFolder(archive), checkpoint).reach_ms)

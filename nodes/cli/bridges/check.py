@@ -17,6 +17,7 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation, private_key
 from comity._ledger.keys.token import KeyUnavailable, PinRefused
 from comity._ledger.ledger_file import genesis_sha256_in_file
+from comity._ledger.paths import exists
 from comity._ledger.tlog.proof_check import Verdict
 from comity._nodes.cli.offline import progress_bar, read_policy, stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
@@ -164,7 +165,7 @@ def try_commands(devices: LaneDevices) -> list[BridgeCheckResult]:
 
 def _check_folder(folder: Path) -> BridgeCheckResult:
     try:
-        with tempfile.TemporaryFile(dir=next(each for each in (folder, *folder.parents) if each.exists())):
+        with tempfile.TemporaryFile(dir=next(each for each in (folder, *folder.parents) if exists(each))):
             return BridgeCheckResult(f"data folder {folder}")
     except OSError as error:
         return BridgeCheckResult(f"data folder {folder}", f"cannot be written: {error.strerror}", unavailable=True)

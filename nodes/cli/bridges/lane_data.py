@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from comity._ledger.paths import is_dir
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -25,7 +26,7 @@ def local_lane(file: Path) -> LaneConfig:
         config = load_lane_config(file)
     except ConfigError as error:
         stop(str(error), EXIT_USAGE)
-    if not config.data.is_dir():
+    if not is_dir(config.data):
         stop(f"{config.data}: the lane has never run here; run this command on the lane's machine", EXIT_UNAVAILABLE)
     return config
 

@@ -39,6 +39,7 @@ from comity._contracts.registry.record import REVOKED
 from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.atomic_files import lock_exclusively
 from comity._ledger.errors import LedgerError
+from comity._ledger.paths import exists, is_dir
 from comity._nodes.cli.bridges.check import BridgeCheckResult as Result
 from comity._nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity._nodes.config.connect import IMPORT_KINDS, kinds_line
@@ -66,7 +67,7 @@ def _tables(tables: Tables, path: Path) -> Result:
     what = f"tables: {path}"
     try:
         with ExitStack() as stack:
-            database = stack.enter_context(closing(TablesDatabase(path, read_only=True))) if path.exists() else None
+            database = stack.enter_context(closing(TablesDatabase(path, read_only=True))) if exists(path) else None
             if tables.postgres:
                 what = "tables: PostgreSQL"
                 with closing(PostgresCopy(tables.postgres, tables.schema, writer_name(path))) as copy:
@@ -84,7 +85,7 @@ def _signed_kinds(source: Input) -> Iterator[Result]:
 
 
 def _openings(name: str, folder: Path) -> Result:
-    return Result(f"in.{name}: openings", _folder_trouble(folder if folder.exists() else folder.parent))
+    return Result(f"in.{name}: openings", _folder_trouble(folder, folder.parent))
 
 
 def _is_running(data: Path) -> bool:
@@ -114,24 +115,29 @@ def _ports(config: ConnectorConfig) -> Iterator[Result]:
 
 def _data(session: Session) -> Iterator[Result]:
     path = session.config.data / FILE_NAME
-    if os.path.exists(path):
+    try:
+        if not exists(path):
+            return
         trouble = "" if os.access(path, os.R_OK | os.W_OK) else "this user may not write to it"
-        try:
-            with closing(Store(path.parent, upgrade=False)) as store:
-                session.verify_store(store)
-        except (DataMismatchError, sqlite3.Error, OSError) as error:
-            trouble = str(error)
-        yield Result(f"data: {path}", trouble)
+        with closing(Store(path.parent, upgrade=False)) as store:
+            session.verify_store(store)
+    except (DataMismatchError, sqlite3.Error, OSError) as error:
+        trouble = str(error)
+    yield Result(f"data: {path}", trouble)
 
 
 def _creatable(what: str, folder: Path) -> Result:
-    existing = next(each for each in (folder, *folder.parents) if each.exists())
-    return Result(f"{what}: {folder}", _folder_trouble(existing))
+    return Result(f"{what}: {folder}", _folder_trouble(folder, *folder.parents))
 
 
-def _folder_trouble(folder: Path) -> str:
-    if not folder.is_dir():
-        return f"{folder} is not a folder: create it"
+def _folder_trouble(*candidates: Path) -> str:
+    """Return why the first of these that exists is no writable folder, or an empty text."""
+    try:
+        folder = next(filter(exists, candidates), candidates[-1])
+        if not is_dir(folder):
+            return f"{folder} is not a folder: create it"
+    except OSError as error:
+        return f"{error.filename}: {error.strerror}"
     return "" if os.access(folder, os.R_OK | os.W_OK | os.X_OK) else f"this user may not write to {folder}"
 
 

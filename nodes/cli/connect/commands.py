@@ -18,6 +18,7 @@ import click
 from comity._api.runtime.stop_signals import stop_signals
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
+from comity._ledger.paths import exists
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity._nodes.cli.help.group import OrderedGroup
@@ -109,7 +110,7 @@ def _existing_store(config: ConnectorConfig) -> Store:
     from comity._api.connect.store import FILE_NAME, Store
 
     check_store(config.path, config.data)
-    if not (config.data / FILE_NAME).exists():
+    if not exists(config.data / FILE_NAME):
         stop(f"{config.data}: this connector has not run yet", EXIT_UNAVAILABLE)
     return Store(config.data)
 

@@ -18,6 +18,7 @@ from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import is_dir
 from comity._nodes.cli.archives.coverage import partial_option
 from comity._nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
@@ -156,7 +157,7 @@ def export(
         return
     if first_day is not None or last_day is not None:
         stop("--from and --to apply only to tables", EXIT_USAGE)
-    if out is not None and out.is_dir():
+    if out is not None and is_dir(out):
         stop(f"--out: {out} is a folder: expected the name of a file", EXIT_USAGE)
     if document_format in _DRAFT_FORMATS:
         if ucr is None or mrn is not None:

@@ -35,6 +35,7 @@ from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
 from comity._contracts.queries.fingerprints import fingerprint
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import is_file, matching, read_if_present
 from comity._ledger.statement import Statement
 from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.csv_encoding import with_encoding_advice
@@ -213,7 +214,7 @@ def consignment_folder(job: ImportJob, out: Path) -> Path:
 
 def is_name_taken(job: ImportJob, folder: Path) -> bool:
     """Return whether a file of this name was signed into the folder for another consignment, or before an amendment."""
-    with suppress(OSError, ValueError, RecursionError):
+    with suppress(FileNotFoundError, ValueError, RecursionError):
         report = json.loads((folder / f"{job.file.stem}{REPORT_SUFFIX}").read_bytes())
         if isinstance(report, dict) and "statement" in report:
             is_amendment = job.statement is not None and job.statement.kind in NEW_VERSIONS
@@ -224,8 +225,8 @@ def is_name_taken(job: ImportJob, folder: Path) -> bool:
 def _saved_openings(job: ImportJob) -> bytes:
     """Return the openings that the last import of a file of this name wrote into the folder, if there are any."""
     parents = () if job.out is None else (job.out, consignment_folder(job, job.out))
-    folders = [each for parent in parents for each in (parent, *parent.glob(f"{AMENDMENT_PREFIX}*"))]
-    paths = [path for each in folders if (path := each / f"{job.file.stem}{OPENINGS_SUFFIX}").is_file()]
+    folders = [each for parent in parents for each in (parent, *matching(parent, f"{AMENDMENT_PREFIX}*"))]
+    paths = [path for each in folders if is_file(path := each / f"{job.file.stem}{OPENINGS_SUFFIX}")]
     return read_small_file(max(paths, key=lambda each: each.stat().st_mtime_ns), MAX_OPENINGS_BYTES) if paths else b""
 
 
@@ -322,7 +323,7 @@ def remove_unsigned_output(job: ImportJob, folder: Path) -> None:
             return
         if Path(str(report.get("file"))).name != job.file.name:
             return
-        if payload_path.exists() and payload_path.read_bytes() != json_bytes(report.get("payload")):
+        if read_if_present(payload_path) not in (None, json_bytes(report.get("payload"))):
             return
         payload_path.unlink(missing_ok=True)
         report_path.unlink()

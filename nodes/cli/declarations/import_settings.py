@@ -15,6 +15,7 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, 
 from comity._ledger.keys.token_uri import SCHEME
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
+from comity._ledger.paths import is_file
 from comity._nodes.cli.contexts.defaults import from_environment, resolve
 from comity._nodes.cli.contexts.names import NAMED, VARIABLES
 from comity._nodes.cli.keys import KEY
@@ -35,7 +36,7 @@ def default_path() -> Path:
 
 def defaults(path: Path, given: Mapping[str, Any]) -> dict[str, Any]:
     """Return the saved value of each argument that is not given. Paths are relative to the file."""
-    stored = _load(path) if path.is_file() else {}
+    stored = _load(path) if is_file(path) else {}
     if given["gateway"] != "":
         stored = {key: text for key, text in stored.items() if key not in _SIGNING}
     if given["gateway"] is not None:
@@ -97,7 +98,7 @@ def save(path: Path, arguments: Mapping[str, Any]) -> None:
     texts = {key: str(value.absolute() if isinstance(value, Path) else value) for key, value in used.items()}
     try:
         path.parent.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
-        replace_file(path, as_toml((_load(path) if path.is_file() else {}) | texts).encode(), mode=PRIVATE_FILE_MODE)
+        replace_file(path, as_toml((_load(path) if is_file(path) else {}) | texts).encode(), mode=PRIVATE_FILE_MODE)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
     click.echo(f"the settings are saved in {path}", err=True)

@@ -52,6 +52,7 @@ from comity._contracts.proofs.certificate_check import time_text_ms
 from comity._contracts.reference.advice import advice_of
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
+from comity._ledger.paths import is_dir, is_file
 from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.declarations.inbound_questions import (
     answer_steps,
@@ -95,8 +96,8 @@ def typed_number(text: str) -> str:
 
 def _expanded(paths: Iterable[Path]) -> Iterator[Path]:
     for path in paths:
-        if path.is_dir():
-            yield from sorted(each for each in path.iterdir() if each.suffix.lower() == ".xml" and each.is_file())
+        if is_dir(path):
+            yield from sorted(each for each in path.iterdir() if each.suffix.lower() == ".xml" and is_file(each))
         else:
             yield path
 

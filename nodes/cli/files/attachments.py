@@ -15,6 +15,7 @@ from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.parsing.codes import hash_digits
 from comity._ledger.parsing.json_text import parse_json_lines
 from comity._ledger.parsing.text import UnparsableInput, decode_text
+from comity._ledger.paths import exists
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import connect, gateway_option, open_client, signer_options
 from comity._nodes.cli.gateway_errors import is_retryable
@@ -206,7 +207,7 @@ def attachment_mirror(
 
 def _read_position(path: Path | None) -> tuple[int, list[int]]:
     """Read the position file: the entry to start at, and the earlier entries whose files are still missing."""
-    if path is None or not path.exists():
+    if path is None or not exists(path):
         return 0, []
     try:
         numbers = decode_text(read_small_file(path)).split()

@@ -13,6 +13,7 @@ import click
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import exists, is_file
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.cli.connection import (
     gateway_option,
@@ -343,7 +344,7 @@ def read_plain_file(path: Path, media_type: str | None) -> Document:
     """Read a file that is to be sealed, or exit with a message."""
     from comity._api.documents.attachments.documents import read_document
 
-    if path.exists() and not path.is_file():  # a pipe would be waited for
+    if exists(path) and not is_file(path):  # a pipe would be waited for
         stop(f"{path}: is not a plain file", EXIT_UNAVAILABLE)
     try:
         return _checked(partial(read_document, path, media_type and media_type.lower()))
@@ -465,7 +466,7 @@ def save_opened(opened: Document, folder: Path) -> Path:
     path = folder / safe_file_name(opened.name)
     try:
         folder.mkdir(parents=True, exist_ok=True)
-        if path.exists() and not _has_content(path, opened.data):
+        if exists(path) and not _has_content(path, opened.data):
             path = path.with_name(f"{path.stem[:50]}-{hashlib.sha256(opened.data).hexdigest()[:12]}{path.suffix[:10]}")
         if _has_content(path, opened.data):
             return path
@@ -476,7 +477,7 @@ def save_opened(opened: Document, folder: Path) -> Path:
 
 
 def _has_content(path: Path, data: bytes) -> bool:
-    return path.is_file() and path.stat().st_size == len(data) and path.read_bytes() == data
+    return is_file(path) and path.stat().st_size == len(data) and path.read_bytes() == data
 
 
 def _print_json(value: Mapping[str, Any]) -> None:

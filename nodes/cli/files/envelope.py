@@ -16,6 +16,7 @@ from comity._ledger import cbor
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse, Untrue
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import exists
 from comity._ledger.statement import Statement, parse_statement
 from comity._nodes.cli.connection import (
     gateway_option,
@@ -62,7 +63,7 @@ def envelope_new_key(path: Path, as_json: bool) -> None:
     from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 
     public_path = path.with_name(path.name + ".pub")
-    if public_path.exists():
+    if exists(public_path):
         stop(f"{public_path}: already exists; nothing is overwritten", EXIT_USAGE)
     key = EnvelopePrivateKey.generate()
     write_all_or_none((path, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public_pem(), PUBLIC_FILE_MODE))

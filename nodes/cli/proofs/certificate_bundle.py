@@ -9,6 +9,7 @@ import click
 
 from comity._contracts.proofs.file_verifier import KINDS, verify_file
 from comity._contracts.proofs.verifier_types import CheckList, Context, Verification
+from comity._ledger.paths import is_file
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
@@ -19,7 +20,7 @@ _SHOWN_CHARS = 2000
 
 
 def is_bundle(file: Path) -> bool:
-    if not file.is_file():  # a pipe can be read only once
+    if not is_file(file):  # a pipe can be read only once
         return False
     try:
         with file.open("rb") as opened:

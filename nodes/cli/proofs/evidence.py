@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.paths import exists, is_dir, matching
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_new
@@ -53,7 +54,7 @@ def evidence() -> None:
 @_json
 def list_(folder: Path, as_json: bool) -> None:
     """List the bundles in FOLDER, or in the data folder of a validator. This verifies nothing."""
-    if not folder.is_dir():
+    if not is_dir(folder):
         stop(f"{folder}: there is no such folder", EXIT_UNAVAILABLE)
     rows = [{"file": str(path), **_row(bundle)} for path, bundle in _bundles(folder)]
     if as_json:
@@ -69,8 +70,8 @@ def _bundles(folder: Path) -> Iterator[tuple[Path, Evidence]]:
     from comity._ledger.errors import Malformed
     from comity._ledger.evidence.bundle import SUFFIX, decode_evidence
 
-    inside = folder / FOLDER if (folder / FOLDER).is_dir() else folder
-    for path in sorted(inside.glob(f"*{SUFFIX}"))[:MAX_LISTED]:
+    inside = folder / FOLDER if is_dir(folder / FOLDER) else folder
+    for path in matching(inside, f"*{SUFFIX}")[:MAX_LISTED]:
         try:
             yield path, decode_evidence(read_small_file(path))
         except Malformed as error:
@@ -288,7 +289,7 @@ def export(gateway: str, participant_id: str | None, key: KeyLocation | None, ou
     with open_client(gateway, participant_id, key) as client:
         for row in client.evidence():
             path = out / f"{row['id']}{SUFFIX}"
-            if not path.exists():
+            if not exists(path):
                 raw = client.evidence_bundle(row["id"])
                 if sha256(raw).hexdigest() != row["id"]:
                     stop(f"{row['id']}: the gateway sent a bundle whose SHA-256 is not this id", EXIT_FAILED)

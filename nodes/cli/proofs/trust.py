@@ -12,6 +12,7 @@ import click
 
 from comity._ledger.atomic_files import replace_file, write_new_file
 from comity._ledger.errors import LedgerError, Malformed, Untrue
+from comity._ledger.paths import is_dir
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import majority_option, read_genesis, read_small_file, stop
@@ -308,7 +309,7 @@ def open_source(location: str) -> TrustSource:
 
     if _is_url(location):
         return log_at(location)
-    if not Path(location).is_dir():
+    if not is_dir(location):
         stop(f"{location}: expected an archive's folder, or a URL that begins with https://", EXIT_UNAVAILABLE)
     return ArchiveFolder(location)
 

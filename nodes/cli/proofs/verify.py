@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._contracts.proofs.sibling_statement import sibling_statement
+from comity._ledger.paths import exists, is_dir, is_file
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.offline import (
@@ -122,7 +123,7 @@ def verify(
     """
     from comity._contracts.proofs.verifier_types import Context, SourceUnavailable
 
-    for folder in filter(Path.is_dir, files):
+    for folder in filter(is_dir, files):
         audit = command("audit", folder, "--policy", "TRUST_FILE")
         stop(f"{folder}: is a folder. Name the files in it, or check an archive with: {audit}", EXIT_USAGE)
     if statement_path is not None and len(files) > 1:
@@ -171,7 +172,7 @@ def _read(file: Path) -> bytes:
     from comity._contracts.proofs.file_verifier import KINDS
 
     with suppress(OSError):  # `read_scanned` reports it
-        if file.is_file():
+        if is_file(file):
             with file.open("rb") as opened:
                 start = opened.read(_START_BYTES)
                 if start.startswith(_ZIP_START):  # a gateway serves its archive as one
@@ -318,7 +319,7 @@ def _statement(file: Path, kind: FileKind | None, named: Path | None) -> bytes |
             stop(f"{file}: --statement applies only to a tlog-proof or a single receipt", EXIT_USAGE)
         return None
     beside = named or sibling_statement(file)
-    if named is None and (beside == file or not beside.exists()):
+    if named is None and (beside == file or not exists(beside)):
         missing = "statement" if beside == file else beside.name
         stop(f"{file}: no {missing} beside it: name the statement with --statement", EXIT_USAGE)
     return read_small_file(beside)

@@ -13,6 +13,7 @@ from typing import NoReturn
 import click
 
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
+from comity._ledger.paths import exists
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_all_or_none
 from comity._nodes.exit_status import EXIT_USAGE
@@ -30,7 +31,7 @@ def _usage_error(message: str) -> NoReturn:
 def _folder(directory: Path, *names: str) -> None:
     """Create the folder. Exit if any of the named files exists, so that old and new files are never mixed."""
     for name in names:
-        if (directory / name).exists():
+        if exists(directory / name):
             _usage_error(f"{directory / name}: already exists; nothing is overwritten")
     directory.mkdir(parents=True, exist_ok=True)
 

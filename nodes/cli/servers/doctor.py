@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
+from comity._ledger.paths import exists
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import read_small_file, stop
 from comity._nodes.cli.units import Duration
@@ -50,7 +51,7 @@ def doctor(config_path: Path, wait_s: float, bundle_path: Path | None, log_path:
     """
     if log_path is not None and bundle_path is None:
         stop("--log is used only with --bundle", EXIT_USAGE)
-    if bundle_path is not None and bundle_path.exists():
+    if bundle_path is not None and exists(bundle_path):
         stop(f"{bundle_path}: exists already: name a new file", EXIT_USAGE)
     kind = "gateway" if b"[[validators]]" in read_small_file(config_path) else "validator"
     findings: list[Finding] = []

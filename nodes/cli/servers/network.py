@@ -17,6 +17,7 @@ import click
 
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
+from comity._ledger.paths import exists
 from comity._nodes.cli.corridor import corridor_lines, corridor_option, warn_of_corridor
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
@@ -264,9 +265,9 @@ def _show_network(made: Network) -> None:
         run = command("gateway", "run", "--config", gateway_node.config)
         click.echo(f"  {run}    # {made.url(gateway_node)}")
     for gateway_node in made.gateways:
-        if gateway_node.config.with_name(COPIER_KEY).exists():
+        if exists(gateway_node.config.with_name(COPIER_KEY)):
             click.echo(enrolment_advice(gateway_node.config, gateway_node.authority, gateway_node.name))
-    prepared = [each.key("envelope") for each in made.authorities if each.key("envelope").exists()]
+    prepared = [each.key("envelope") for each in made.authorities if exists(each.key("envelope"))]
     for path in prepared:
         click.echo(f"its registrar publishes the envelope key: comity envelope publish-key --public-key {path}.pub")
     if not prepared:
@@ -470,7 +471,7 @@ def network_agree(
 
     if no_copy and copy_from:
         _usage_error("expected --copy-from or --no-copy, got both")
-    if (no_copy or copy_from) and (directory / NEW_INSTALLATION).exists():
+    if (no_copy or copy_from) and exists(directory / NEW_INSTALLATION):
         _usage_error("--copy-from and --no-copy do not apply here: set copy_from in the installation's file instead")
     made = None
     try:
@@ -493,7 +494,7 @@ def network_agree(
             "made": None if made is None else _network_json(made),
         }
         click.echo(json.dumps(document, indent=2))
-    elif made is not None and (directory / NEW_INSTALLATION).exists():
+    elif made is not None and exists(directory / NEW_INSTALLATION):
         click.echo(f"{made.origin} is founded.\nNext: Run comity install apply again, to write the machines' folders.")
     elif made is not None:
         _show_network(made)

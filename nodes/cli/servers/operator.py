@@ -11,6 +11,7 @@ import click
 from comity._api.protocol.conditions import CONDITION_TYPES
 from comity._api.runtime.store_record import StoreRecord
 from comity._ledger.algorithms import PrivateKey
+from comity._ledger.paths import is_dir, read_if_present
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
 from comity._nodes.cli.servers.move_in import gateway_move_in
@@ -158,7 +159,7 @@ def validator_further_key(config: Path, alg: str, lines: Path | None, pkcs12: Pa
         name = load_validator_config(config).name
     except ConfigError as error:
         _usage_error(str(error))
-    if lines is not None and not lines.parent.is_dir():
+    if lines is not None and not is_dir(lines.parent):
         _usage_error(f"{lines.parent}: there is no such folder")
     key, path = _further_key(kinds[alg], pkcs12), config.resolve().parent / f"{alg}.key"
     try:
@@ -211,7 +212,7 @@ def _further_key(kind: type[SubtreeCosigner], pkcs12: Path | None) -> SubtreeCos
 
 def _append(path: Path, line: str) -> None:
     """Append a line to a file, even if its last line has no line ending. Raises OSError."""
-    present = path.read_bytes() if path.is_file() else b""
+    present = read_if_present(path) or b""
     start = "" if not present or present.endswith(b"\n") else "\n"
     with path.open("a", encoding="utf-8") as file:
         file.write(f"{start}{line}\n")

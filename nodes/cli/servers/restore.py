@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from comity._ledger.paths import is_dir
 from comity._nodes.cli.offline import policy_option, progress_bar, read_policy, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -51,7 +52,7 @@ def restore(archive: Path, config_path: Path, policy_path: Path, as_json: bool) 
     from comity._nodes.validator.statesync.restore_archive import restore as make_ledger
 
     policy = read_policy(policy_path)
-    if not archive.is_dir():
+    if not is_dir(archive):
         stop(f"{archive}: there is no such directory", EXIT_UNAVAILABLE)
     try:
         config = load_validator_config(config_path)

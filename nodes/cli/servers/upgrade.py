@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._ledger.paths import is_file
 from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import stop
@@ -114,7 +115,7 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
 
 def _terminal_gaps(gateway: str, registrar: str, key: str) -> dict[str, Any] | None:
     """Return None without a key at hand. A key in a token is not used, because the plan must ask for no PIN."""
-    if not Path(key).is_file():
+    if not is_file(key):
         return None
     with open_client(gateway, registrar, Path(key)) as client:
         return client._terminal_gaps()

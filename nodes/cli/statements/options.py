@@ -22,6 +22,7 @@ from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.schema import Field, Schema, Type
 from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._ledger.parsing.codes import hash_digits
+from comity._ledger.paths import exists
 from comity._nodes.cli.units import duration_s, either_spelling, mass_g, time_ms
 
 # Plurals that do not just end in s, and a field whose name every command has as an option already.
@@ -86,7 +87,7 @@ def _digest(text: str) -> bytes:
 
 
 def _file_digest(text: str) -> bytes:
-    if hash_digits(text) and not Path(text).exists():
+    if hash_digits(text) and not exists(text):
         return _digest(text)
     try:
         with Path(text).open("rb") as file:

@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from comity._contracts.kernel.identifiers import parse_container, parse_hs, parse_ucr
+from comity._ledger.paths import is_dir
 from comity._nodes.cli.keys import read_public_key
 from comity._nodes.cli.offline import canonical_identifier, policy_option, read_policy
 from comity._nodes.cli.questions.records import record_of
@@ -113,7 +114,7 @@ def certificate(session: Session, truck: str, place: str, without_declarations: 
     out = Path(place)
     if place.endswith(("/", os.sep)):
         out.mkdir(parents=True, exist_ok=True)
-    if out.is_dir():
+    if is_dir(out):
         out = save_certificate(out, mrn, raw)
     else:
         crossing.write_certificate(out, policy, raw)

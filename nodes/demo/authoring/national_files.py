@@ -15,9 +15,9 @@ receipts = ["national/wheat-receipt-released.xml"]               # without any, 
 ```
 """
 
-import os
 from pathlib import Path
 
+from comity._ledger.paths import is_file
 from comity._nodes.demo.authoring.scenario import NationalFiles, shipped_scenario
 from comity._nodes.demo.authoring.toml_reader import TableReader
 
@@ -33,7 +33,7 @@ def read_national_files(declaration: TableReader, folder: Path, *, is_released: 
     def located(key: str, name: str) -> Path:
         # A copy of an installed scenario still finds the installed files.
         for candidate in (folder / name, shipped_scenario().parent / name):
-            if os.path.isfile(candidate):
+            if is_file(candidate):
                 return candidate.absolute()
         table.fault(key, f"there is no file {folder / name}")
         return folder / name

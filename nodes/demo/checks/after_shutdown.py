@@ -3,6 +3,7 @@
 import shutil
 from typing import Any, Final
 
+from comity._ledger.paths import matching
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.demo.checks.archive import (
     archive_entries,
@@ -40,7 +41,7 @@ def run_offline(run: DemoRun, network: Network) -> None:
 
 def _verify_proofs(run: DemoRun, network: Network) -> None:
     with run.steps.step("verify", "The proofs verify offline, for each side's own policy") as step:
-        files = sorted(run.places.proofs.glob("*.tlog-proof"))
+        files = matching(run.places.proofs, "*.tlog-proof")
         run.report["proofs"] = [
             {"file": f"proofs/{file.name}", "statement": f"proofs/{file.with_suffix('.cose').name}"} for file in files
         ]
@@ -59,7 +60,7 @@ def _verify_proofs(run: DemoRun, network: Network) -> None:
 
 def _check_forgery_fails(run: DemoRun, network: Network) -> None:
     """Check that one statement's proof does not verify another statement."""
-    files = sorted(run.places.proofs.glob("*.tlog-proof"))
+    files = matching(run.places.proofs, "*.tlog-proof")
     if len(files) < 2:
         return
     first, last = files[0], files[-1]

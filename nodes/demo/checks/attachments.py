@@ -12,6 +12,7 @@ from typing import Any
 
 from comity._api.client.errors import NotCopied
 from comity._contracts.escort.telemetry import check_batch
+from comity._ledger.paths import matching
 from comity._nodes.demo.checks.archive import run_comity, run_together
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import StatementDelivery
@@ -69,7 +70,7 @@ async def mirror_and_check(run: DemoRun, network: Network, running: RunningNetwo
 
 def verify_batches(run: DemoRun) -> None:
     """Check offline that a batch matches its statement on the ledger, and fails with one bit flipped."""
-    files = sorted(run.places.telemetry.glob("*.telemetry"))
+    files = matching(run.places.telemetry, "*.telemetry")
     if not files:
         return
     with run.steps.step("tracks", "A track verifies offline against its statement, and an altered one fails") as step:

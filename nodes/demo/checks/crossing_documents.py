@@ -14,6 +14,7 @@ from typing import Final
 
 from comity._api.client.http import AsyncClient, ClientError, TokenSigner
 from comity._contracts.proofs.file_verifier import Context, Verification, verify_file
+from comity._ledger.paths import exists, matching
 from comity._nodes.demo.authoring.lots import id_of
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.context import DemoRun
@@ -127,7 +128,9 @@ def _handover(stage: ScriptPlayer) -> tuple[str, StatementDelivery]:
 def verify_crossing_documents(run: DemoRun, network: Network) -> None:
     """Verify the certificate and receipts as their recipient would, with every server stopped."""
     with run.steps.step("certified", "Certificate and receipts verify offline, for each side's own policy") as step:
-        files = sorted([*run.places.papers.glob(f"*{CERTIFICATE}"), *run.places.papers.glob(f"*{TRANSPARENT}")])
+        files = sorted(
+            [*matching(run.places.papers, f"*{CERTIFICATE}"), *matching(run.places.papers, f"*{TRANSPARENT}")]
+        )
         home, other = network.authorities[:2]
         policy = str(run.places.policy(other.name))
         ended = run_comity("verify", *map(str, files), "--require", "authentic", "--policy", policy, "--json")
@@ -166,7 +169,7 @@ def check_official_documents(run: DemoRun) -> None:
             id_of(scenario, each) for ucr in crossing.declarations for each in scenario.declarations[ucr].documents
         ]
         is_ordinary = not (crossing.steps or crossing.seal_broken or crossing.mass_difference)
-        if issued and is_ordinary and file.exists():
+        if issued and is_ordinary and exists(file):
             _check_in_order(run, file, issued)
             return
 

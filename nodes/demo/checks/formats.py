@@ -11,6 +11,7 @@ from importlib.resources import files
 from typing import Any, Final
 
 from comity._api.protocol.required_versions import missing_versions
+from comity._ledger.paths import matching
 from comity._ledger.statement import parse_statement
 from comity._nodes.demo.checks.archive import run_comity, run_together
 from comity._nodes.demo.context import DemoRun
@@ -54,7 +55,7 @@ def _import(run: DemoRun, running: RunningNetwork, declarant: str, home: str) ->
     require(ended.status == 0, f"comity import exited with status {ended.status}: {ended.last_output()}")
     (found,) = ended.report()["documents"]
     require(found["state"] == "final", f"{found['subject']}: expected it final, got {found['state']}")
-    statement = parse_statement(next(folder.glob("*.cose")).read_bytes())
+    statement = parse_statement(matching(folder, "*.cose")[0].read_bytes())
     delivery = StatementDelivery(statement, home, time.monotonic())
     delivery.receipt = Receipt(found["index"], 0, 0)
     run.records.deliveries[statement.id] = delivery

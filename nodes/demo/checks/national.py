@@ -21,6 +21,7 @@ from comity._api.documents.formats import registry
 from comity._api.documents.formats.errors import require as require_library
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.report import Report
+from comity._ledger.paths import exists
 from comity._ledger.statement import parse_statement
 from comity._nodes.demo.authoring.scenario import Declaration, NationalFiles
 from comity._nodes.demo.authoring.script import write_script
@@ -111,7 +112,7 @@ class NationalDeclarations:
     async def _comity(self, participant: str, *arguments: str | Path) -> dict[str, Any]:
         """Run a command as a participant, and return its JSON report."""
         key = self._run.places.work / f"{hashlib.sha256(participant.encode()).hexdigest()}.key"
-        if not key.exists():
+        if not exists(key):
             key.touch(0o600)
             key.write_bytes(self._run.keys[participant].to_pem())
         words = map(str, (*arguments, "--as", participant, "--key", key, "--json"))

@@ -4,6 +4,7 @@ import contextlib
 from typing import Final
 
 from comity._contracts.corridors.in_force import pilot_corridor
+from comity._ledger.paths import is_file
 from comity._nodes.config.founding_parameters import with_recommended_values
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.checks.after_shutdown import audit_archive
@@ -45,7 +46,7 @@ async def _tell(run: DemoRun, running: RunningNetwork) -> None:
 def check_farm_goods(run: DemoRun, network: Network) -> None:
     """Verify the saved files and audit the archive, with every server stopped."""
     with run.steps.step("verify", "Status proofs and crossing certificates verify offline") as step:
-        files = sorted(path for path in run.places.papers.iterdir() if path.is_file())
+        files = sorted(path for path in run.places.papers.iterdir() if is_file(path))
         ended = run_comity(
             "verify", *map(str, files), "--require", "authentic", "--policy", str(run.places.policy(CN)), "--json"
         )

@@ -11,6 +11,7 @@ from importlib.util import find_spec
 from typing import Final
 
 from comity._api.client.http import NotFound
+from comity._ledger.paths import matching
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.checks.crossing_documents import PRINTED_BY
 from comity._nodes.demo.context import DemoRun
@@ -65,7 +66,7 @@ async def record_verdicts(
 def verify_as_bank(run: DemoRun) -> None:
     """Add the bank's verdicts. It needs no server."""
     with run.steps.step("bank", "A bank verifies the carriers' files offline") as step:
-        files = sorted(run.places.papers.glob("*/*"))
+        files = matching(run.places.papers, "*/*")
         ended = run_comity(
             "verify", *map(str, files), "--require", "authentic", "--policy", str(run.places.policy(CN)), "--json"
         )

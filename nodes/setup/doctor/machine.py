@@ -15,6 +15,7 @@ from pathlib import Path
 from comity._api.runtime.listeners import bind_listeners, close_listeners, listening_addresses
 from comity._api.runtime.name_lookup import is_ip_address
 from comity._api.runtime.proxies import is_loopback
+from comity._ledger.paths import exists
 from comity._nodes.config import Address
 from comity._nodes.setup.doctor.findings import Finding, failed, ok, warning
 from comity._nodes.validator.ordering.disk_health import SLOW_SYNC_S
@@ -39,7 +40,7 @@ def check_sqlite() -> Finding:
 
 def check_disk(folder: Path) -> Iterator[Finding]:
     """Check the disk on which `folder` is or will be."""
-    existing = next(each for each in (folder, *folder.parents) if each.exists())
+    existing = next(each for each in (folder, *folder.parents) if exists(each))
     try:
         yield _judge_sync(_sync_time_s(existing), _file_system(existing))
         usage = shutil.disk_usage(existing)

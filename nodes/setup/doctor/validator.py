@@ -4,6 +4,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from comity._ledger.keys.token import KeyUnavailable
+from comity._ledger.paths import exists
 from comity._nodes.config import ConfigError, PeerEntry, ValidatorConfig, load_validator_config, parse_address
 from comity._nodes.setup.doctor import certificates, conditions, machine, node_http
 from comity._nodes.setup.doctor.findings import Finding, failed, ok
@@ -35,9 +36,9 @@ async def check_validator(path: Path, wait_s: float, report: Report) -> dict[str
     if readiness is not None:
         for finding in conditions.reported(readiness[0] == 200, readiness[1].partition("\n")[0], listed or ()):
             report(finding)
-    elif not running and not (config.data / FIRST_START).exists():
+    elif not running and not exists(config.data / FIRST_START):
         report(conditions.not_running(config.name))
-        if not (config.data / "order").exists():
+        if not exists(config.data / "order"):
             advice = "Mount its disk. Never start an old copy. If the data is lost, see docs/guides/repair.md."
             report(failed("files", "", f"{config.data} lacks the validator's data, so it cannot start", advice))
     if peers is not None:

@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 
 from comity._api.gateway.expiry import expiring_soon, file_expiries
 from comity._api.runtime.credentials import CredentialError, read_certificates
+from comity._ledger.paths import exists, is_file
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
@@ -25,18 +26,18 @@ def ca_copy(site: Installation, node: Program, changes: Changes) -> dict[str, by
     """
     name = {"gateways": "ca.pem", "validators": f"ca/{site.authority}.pem"}.get(node.kind)
     source = site.keys / "ca.pem"
-    if name is None or not source.exists():
+    if name is None or not exists(source):
         return {}
     trusted = _read(source)
     home = site.folder / node.folder
     certificate = home / "certificate.pem"
-    if certificate.exists() and not _is_trusted(_read(certificate), trusted):
+    if exists(certificate) and not _is_trusted(_read(certificate), trusted):
         raise ConfigError(
             f"{certificate} is from no CA in {source}, so the post's programs would refuse it: "
             "renew it, or put its CA into that file, which must have no retired CA"
         )
     copy = home / name
-    if copy.exists() and (present := set(_read(copy))) != set(trusted):
+    if exists(copy) and (present := set(_read(copy))) != set(trusted):
         # Up to release 0.8.0, operators appended a new CA to each copy, and not to the source.
         if max(ca.not_valid_before_utc for ca in present) > max(ca.not_valid_before_utc for ca in trusted):
             raise ConfigError(f"{copy} has a newer CA than {source}: append it there, or delete this copy")
@@ -50,7 +51,7 @@ def _removal_warning(site: Installation, ca: x509.Certificate) -> str:
     """An adopted node may have its certificate only on its machine, where a plan cannot check it."""
     warning = f"your nodes will no longer trust the CA with SHA-256 {ca.fingerprint(SHA256()).hex()}"
     nodes = (*site.of_kind("validators"), *site.of_kind("gateways"))
-    unchecked = [node.name for node in nodes if not (site.folder / node.folder / "certificate.pem").exists()]
+    unchecked = [node.name for node in nodes if not exists(site.folder / node.folder / "certificate.pem")]
     if not unchecked:
         return warning
     return (
@@ -86,7 +87,7 @@ def check_certificates(site: Installation, node: Program, settings: Mapping[str,
     tls = settings.get("public_tls")
     public = home / str(tls.get("certificate")) if isinstance(tls, dict) else None
     # A file outside the folder is on the gateway's machine, and not here.
-    if public is not None and public.is_relative_to(home) and public.is_file():
+    if public is not None and public.is_relative_to(home) and is_file(public):
         paths.add(public)
         if node.url == f"https://{node.address}":  # under another URL, a proxy may show its own certificate
             yield from _check_https(site, public)
@@ -99,7 +100,7 @@ def _check_https(site: Installation, certificate: Path) -> Iterator[str]:
     chain = _read(certificate)
     own_ca = site.keys / "ca.pem"
     if site.gateway_ca is None:
-        if own_ca.exists() and _is_trusted(chain, _read(own_ca)):
+        if exists(own_ca) and _is_trusted(chain, _read(own_ca)):
             yield f"{certificate} is from your CA, which lanes do not trust by default: set `gateway_ca` to {own_ca}"
     elif not _is_trusted(chain, _read(site.gateway_ca)):
         raise ConfigError(

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, write_new_file
+from comity._ledger.paths import descendants, is_file, read_if_present
 
 
 class Change(NamedTuple):
@@ -36,10 +37,11 @@ class Changes:
 
     def write(self, path: Path, content: bytes, mode: int = PRIVATE_FILE_MODE) -> bool:
         """Add a change unless the file has this content, and return whether one was added."""
-        exists = path.exists()
-        if exists and path.read_bytes() == content:
+        present = read_if_present(path)
+        if present == content:
             return False
-        self.add("update" if exists else "create", path, partial(write_file, path, content, mode, replace=exists))
+        is_new = present is None
+        self.add("create" if is_new else "update", path, partial(write_file, path, content, mode, replace=not is_new))
         return True
 
 
@@ -49,7 +51,7 @@ def write_file(path: Path, content: bytes, mode: int = PRIVATE_FILE_MODE, *, rep
 
 
 def files_in(folder: Path) -> dict[str, Path]:
-    return {path.relative_to(folder).as_posix(): path for path in sorted(folder.rglob("*")) if path.is_file()}
+    return {path.relative_to(folder).as_posix(): path for path in descendants(folder) if is_file(path)}
 
 
 def backup_path(path: Path, content: bytes) -> Path:

@@ -7,6 +7,7 @@ from pathlib import Path
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
+from comity._ledger.paths import exists, is_dir, matching, read_if_present
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation.changes import Changes, backup_path, files_in
@@ -15,15 +16,15 @@ from comity._nodes.setup.installation.machine_folders import FIRST_START, HOME
 
 def _copies(site: Installation, program: Program) -> dict[str, Path]:
     """Return the program's folder under each machine that has got one."""
-    folders = {each.name: each / HOME / program.folder for each in sorted((site.folder / "machines").glob("*"))}
-    return {machine: folder for machine, folder in folders.items() if folder.is_dir()}
+    folders = {each.name: each / HOME / program.folder for each in matching(site.folder / "machines")}
+    return {machine: folder for machine, folder in folders.items() if is_dir(folder)}
 
 
 def keep_replaced_keys(site: Installation, program: Program, files: Mapping[str, bytes], changes: Changes) -> None:
     """Save each delivered key that `files`, from the program's own folder, replace. A lost one is a ConfigError."""
     replaced = {}
     for folder in _copies(site, program).values():
-        for copy in sorted(folder.glob("*.key")):
+        for copy in matching(folder, "*.key"):
             if copy.name not in files:
                 raise ConfigError(
                     f"{site.folder / program.folder / copy.name} is missing: "
@@ -38,7 +39,7 @@ def keep_replaced_keys(site: Installation, program: Program, files: Mapping[str,
 def public_keys(site: Installation, program: Program, name: str) -> set[bytes]:
     """Return the public key of everything that a program has ever got as its key file of this name."""
     paths = [folder / name for folder in _copies(site, program).values()]
-    paths += (site.folder / "replaced" / program.folder).glob(f"{name}.previous-*")
+    paths += matching(site.folder / "replaced" / program.folder, f"{name}.previous-*")
     keys = set()
     for path in paths:
         with suppress(FileNotFoundError, LedgerError):
@@ -48,7 +49,7 @@ def public_keys(site: Installation, program: Program, name: str) -> set[bytes]:
 
 def first_starts(site: Installation, program: Program) -> dict[str, bool]:
     """Return for each machine that has got the program whether it may still start it without data."""
-    return {machine: (folder / FIRST_START).exists() for machine, folder in _copies(site, program).items()}
+    return {machine: exists(folder / FIRST_START) for machine, folder in _copies(site, program).items()}
 
 
 def is_last_copy(site: Installation, name: str, path: Path) -> bool:
@@ -58,7 +59,7 @@ def is_last_copy(site: Installation, name: str, path: Path) -> bool:
     key = path.read_bytes()
     relative = name.removeprefix(f"{HOME}/")
     places = (site.folder / relative, backup_path(site.folder / "replaced" / relative, key))
-    return not any(place.exists() and place.read_bytes() == key for place in places)
+    return not any(read_if_present(place) == key for place in places)
 
 
 def absent_key_marker(site: Installation, public: bytes) -> Path:
@@ -71,13 +72,13 @@ def has_envelope_key(site: Installation, public: bytes) -> bool:
         with suppress(LedgerError):
             if EnvelopePrivateKey.from_pem(path.read_bytes()).public == public:
                 return True
-    return absent_key_marker(site, public).exists()
+    return exists(absent_key_marker(site, public))
 
 
 def has_used_first_start(site: Installation, validator: Program) -> bool:
     """Raises ConfigError if another machine has got the permission, because both could then vote with one key."""
-    copies = {name: each for name, each in _copies(site, validator).items() if (each / "validator.toml").exists()}
-    if any(not (each / FIRST_START).exists() for each in copies.values()):
+    copies = {name: each for name, each in _copies(site, validator).items() if exists(each / "validator.toml")}
+    if any(not exists(each / FIRST_START) for each in copies.values()):
         return True
     for machine in sorted(copies.keys() - {validator.machine}):
         raise ConfigError(
@@ -91,9 +92,9 @@ def leftovers(site: Installation) -> Iterator[str]:
     """Yield a warning for each signer that has left the file, and for each program that changes its machine."""
     known = {site.folder / each.folder for each in site.programs}
     for kind in ("lanes", "connectors"):
-        for folder in sorted({*(site.folder / kind).glob("*")} - known):
+        for folder in sorted({*matching(site.folder / kind)} - known):
             yield f"{folder} is not in the file, and its key may still be enrolled: revoke it, and remove the folder"
-    for folder in sorted({*(site.folder / "gateways").glob("*")} - known):
+    for folder in sorted({*matching(site.folder / "gateways")} - known):
         yield (
             f"{folder} is not in the file. Without shared storage, no other gateway has its files and legal holds: "
             "restore its backup at its successor (docs/guides/repair.md) or move it in (docs/guides/gateways.md), "

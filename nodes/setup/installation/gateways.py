@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from comity._api.runtime.proxies import is_loopback
+from comity._ledger.paths import descendants, exists, read_if_present
 from comity._nodes.config.gateway_rules import OWN_CERTIFICATE, storage_fault
 from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation.history import ADOPTED
@@ -39,7 +40,7 @@ def partner_ca_files(site: Installation, settings: dict[str, Any]) -> dict[str, 
 def _partner_ca(site: Installation, authority: str) -> bytes:
     """Take it from the validators' folders, where the operator replaces it when that authority gets a new CA."""
     copies = (site.folder / each.folder / partner_ca_file(authority) for each in site.of_kind("validators"))
-    return b"".join(dict.fromkeys(copy.read_bytes() for copy in copies if copy.is_file()))
+    return b"".join(dict.fromkeys(read_if_present(copy) or b"" for copy in copies))
 
 
 def unsafe_settings(site: Installation) -> Iterator[str]:
@@ -85,14 +86,15 @@ def _has_served_otherwise(site: Installation, gateway: Program) -> bool:
     """Return whether a gateway exists already, and is not known to serve the certificate in its folder."""
     if not site.is_founded:
         return False
-    for path in (site.folder / "machines").glob(f"*/**/{gateway.folder}/gateway.toml"):
-        return values_of(path.read_bytes(), path).get("public_tls") != OWN_CERTIFICATE
+    for path in descendants(site.folder / "machines", "gateway.toml"):
+        if path.parent.match(gateway.folder):
+            return values_of(path.read_bytes(), path).get("public_tls") != OWN_CERTIFICATE
     if own := _own_settings(site, gateway):
         return own.get("public_tls") != OWN_CERTIFICATE
     founding = [each.name for each in load_network(site.folder).gateways]
-    return gateway.name in founding or (site.folder / gateway.folder / ADOPTED).exists()
+    return gateway.name in founding or exists(site.folder / gateway.folder / ADOPTED)
 
 
 def _own_settings(site: Installation, gateway: Program) -> dict[str, Any]:
     path = site.folder / gateway.folder / "gateway.toml"
-    return values_of(path.read_bytes(), path) if path.exists() else {}
+    return values_of(read_if_present(path) or b"", path)

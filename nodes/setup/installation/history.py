@@ -7,6 +7,7 @@ from pathlib import Path
 
 import tomlkit
 
+from comity._ledger.paths import read_if_present
 from comity._nodes.config import ConfigError
 from comity._nodes.setup.installation.settings import values_of
 
@@ -30,7 +31,7 @@ class History:
     def load(cls, folder: Path) -> History:
         path = folder / HISTORY
         try:
-            return cls(**values_of(path.read_bytes(), path)) if path.exists() else cls()
+            return cls(**values_of(read_if_present(path) or b"", path))
         except TypeError as error:
             raise ConfigError(f"{path}: is damaged, or from a later release: restore it from the backup") from error
 

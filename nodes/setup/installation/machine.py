@@ -48,6 +48,7 @@ from comity._api.bridge.lane.shell.stops import Stops
 from comity._api.connect.config import ROUTINE_STEPS
 from comity._api.runtime.store_record import RECORDS, StoreRecord, is_store
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE
+from comity._ledger.paths import exists, is_dir, is_symlink, matching, read_if_present
 from comity._nodes.config import ConfigError
 from comity._nodes.setup.installation.changes import Changes, backup_path, write_file
 from comity._nodes.setup.installation.machine_folders import FIRST_START, HOME, MANIFEST
@@ -123,7 +124,7 @@ class MachinePlanner:
         self._folder, self._program, self._host = folder, program, host
         self._manifest = values_of((folder / MANIFEST).read_bytes(), folder / MANIFEST)
         record = host.root / _RECORD
-        self._installed = values_of(record.read_bytes(), record) if record.exists() else {}
+        self._installed = values_of(read_if_present(record) or b"", record)
         if "sha256" not in self._manifest:
             raise ConfigError(f"{folder / MANIFEST}: is incomplete: copy the folder again")
         for key in ("machine", "origin"):
@@ -142,7 +143,7 @@ class MachinePlanner:
         for path in (*reconciler.replace, *reconciler.keep):
             if path.resolve().is_relative_to(folder.resolve()):  # install.sh runs in there
                 raise ConfigError(f"{path}: is in the carried folder: give the full path of the installed file")
-            if not path.exists() and path not in [host.root / name for name in self._files]:
+            if not exists(path) and path not in [host.root / name for name in self._files]:
                 raise ConfigError(f"{path}: is neither on this machine nor in the folder")
         self._awaiting_restore: list[str] = []
         self._replaces_gateway = False
@@ -209,9 +210,9 @@ class MachinePlanner:
         link = self._host.root / "opt/comity"
         if self._program is None or link.resolve() == self._program.resolve():
             return False
-        if link.is_dir() and not link.is_symlink():
+        if is_dir(link) and not is_symlink(link):
             aside = link.with_name("comity.previous")
-            if aside.exists():
+            if exists(aside):
                 raise ConfigError(f"{aside} is in the way of the present {link}: move it away")
             self._updates.add("move", f"{link} to {aside}", partial(link.rename, aside))
         self._updates.add("link", f"{link} to {self._program}", partial(_link, link, self._program))
@@ -220,7 +221,7 @@ class MachinePlanner:
     def _plan_file(self, name: str) -> bool:
         """Return whether the file is written."""
         path = self._host.root / name
-        before = path.read_bytes() if path.exists() else None
+        before = read_if_present(path)
         local = None if before is None else hashlib.sha256(before).hexdigest()
         source = self._manifest["sha256"][name]
         base = self._installed.get("sha256", {}).get(name)
@@ -247,7 +248,7 @@ class MachinePlanner:
         config_name = prefix + program["config"]
         config = self._host.root / config_name
         earlier = self._installed.get("programs", {}).get(name, {})
-        is_new = not config.exists()
+        is_new = not exists(config)
         if is_new and (earlier or config_name not in self._files):
             raise ConfigError(f"{config} is missing: mount its disk, or put the program's folder there")
         self._plan_folder(config.parent)
@@ -284,7 +285,7 @@ class MachinePlanner:
         template = unit.replace(f"@{home.name}.", "@.")
         allowed = [str(home)]
         for pattern in (unit, template, f"{unit}.d/*.conf", f"{template}.d/*.conf"):
-            for path in units.glob(pattern):
+            for path in matching(units, pattern):
                 for line in re.findall(r"^\s*(?:ReadWrite|Bind)Paths\s*=(.*)", path.read_text(), re.MULTILINE):
                     allowed += (word.lstrip("-+") for word in shlex.split(line.replace("%i", home.name)))
         if not any(map(folder.is_relative_to, allowed)):
@@ -297,7 +298,7 @@ class MachinePlanner:
         """An adopted connector keeps its own secret. `apply` makes one only in case it has none."""
         path = self._host.root / name
         is_unchanged = self._installed.get("sha256", {}).get(name) in (None, self._manifest["sha256"][name])
-        return path.name == ROUTINE_SECRET and "settings" not in program and is_unchanged and path.exists()
+        return path.name == ROUTINE_SECRET and "settings" not in program and is_unchanged and exists(path)
 
     def _wanted(
         self, config: Path, values: dict[str, Any], program: dict[str, Any], earlier: dict[str, Any], *, is_edited: bool
@@ -321,11 +322,11 @@ class MachinePlanner:
         home = config.parent
         marker = self._folder / HOME / name / FIRST_START
         record = StoreRecord.beside(config)
-        has_run_elsewhere = not (config.exists() or marker.exists() or record.path.exists())
-        if not config.exists():  # its unit lets it write only there
+        has_run_elsewhere = not (exists(config) or exists(marker) or exists(record.path))
+        if not exists(config):  # its unit lets it write only there
             self._plan_folder(home / "attachments")
             self._plan_folder(home / RECORDS)
-            if marker.exists():
+            if exists(marker):
                 self._updates.add("remove", str(marker), marker.unlink)
         if has_run_elsewhere:  # an empty record says that there was a store, so the gateway itself refuses too
             self._replaces_gateway = True
@@ -357,32 +358,32 @@ class MachinePlanner:
     def _plan_backups(self, programs: Iterable[str]) -> None:
         host = self._host
         folder = host.root / "var/backups/comity"
-        if not folder.exists():
+        if not exists(folder):
             self._plan_folder(folder)
         elif not host.user_can_write(folder):
             self._additions.add("chown", folder, partial(host.hand_over, folder))
         # The disk may hold other things too, which keep their owners.
         for name, kind in product(programs, ("archive", "archive.states", "attachments")):
             backup = folder / f"{Path(name).name}-{kind}"
-            if backup.exists() and not host.user_can_write(backup):
+            if exists(backup) and not host.user_can_write(backup):
                 self._additions.add("chown", backup, partial(host.run, "chown", "-hR", f"{_USER}:", str(backup)))
 
     def _plan_first_start(self, name: str, home: Path) -> None:
         marker = self._folder / HOME / name / FIRST_START
-        if marker.exists():
-            if not (home / FIRST_START).exists():
+        if exists(marker):
+            if not exists(home / FIRST_START):
                 self._additions.add(
                     "create", home / FIRST_START, partial(self._write, home / FIRST_START, marker.read_bytes())
                 )
             self._additions.add("remove", str(marker), marker.unlink)
-        elif not any((home / "data").glob("*")):
+        elif not any(matching(home / "data")):
             raise ConfigError(
                 f"{home} has no data, but this validator has run before: mount its disk. If that is lost, delete the "
                 "validator from the installation's file, and apply again (docs/guides/repair.md#when-a-site-is-lost)"
             )
 
     def _plan_folder(self, folder: Path) -> None:
-        if not folder.exists():
+        if not exists(folder):
             self._additions.add("create", folder, partial(self._make_folder, folder))
         elif self._host.belongs_to_root(folder):  # a disk that was mounted for it
             self._additions.add("chown", folder, partial(self._host.hand_over, folder))

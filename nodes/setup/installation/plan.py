@@ -47,7 +47,7 @@ from comity._api.runtime.store_record import RECORDS
 from comity._contracts.catalogue import MANDATORY_CONTRACTS
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.release_history import current_release
-from comity._ledger.folders import is_vacant
+from comity._ledger.paths import exists, is_dir, is_vacant, matching, read_if_present
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.contexts import Context, ContextFolder
@@ -135,7 +135,7 @@ class Planner:
         _check_gateways(site)
         bundle_sha256 = _checked_bundle(site.bundle) if site.bundle else ""
         changed = [name for name in site.machines if self._plan_machine(name, bundle_sha256)]
-        for folder in sorted((site.folder / "machines").glob("*")):
+        for folder in matching(site.folder / "machines"):
             if folder.name not in site.machines:
                 changes.warnings.append(f"{folder} is of no machine in the file: stop its services, and remove it")
         changes.warnings += delivered.leftovers(site)
@@ -255,7 +255,7 @@ class Planner:
         # No version is ever deactivated, so the genesis record may show that the ledger has them.
         founded_with = dict.fromkeys(MANDATORY_CONTRACTS, 1) | _read_genesis(site).contracts
         bundle = site.folder / "machines" / machine / BUNDLE
-        is_upgrade = bool(bundle_sha256) and not (bundle.exists() and _sha256(bundle) == bundle_sha256)
+        is_upgrade = bool(bundle_sha256) and not (exists(bundle) and _sha256(bundle) == bundle_sha256)
         # If the machine has a node, this release may be the repair without which no gateway becomes ready.
         has_node = not kinds.isdisjoint(("validators", "gateways"))
         if is_upgrade and missing_versions(founded_with) and not has_node:
@@ -287,7 +287,7 @@ class Planner:
                 self._changes.warnings.append(
                     f"{home / key} is missing: {program.name} starts only where it has that key"
                 )
-            elif is_used and (home / ADOPTED).exists():
+            elif is_used and exists(home / ADOPTED):
                 # The machine's own file may name another key, which would leave the new one unused.
                 is_adopted = True
                 merge(managed, programs.key_setting(program), {})
@@ -330,7 +330,7 @@ class Planner:
         """Whether a program has its key elsewhere. The answer is kept, for plans during an outage."""
         marker = home / ADOPTED
         if self._ledger is None:
-            return marker.exists()
+            return exists(marker)
         if is_enrolled := self._ledger.record(participant) is not None:
             self._changes.write(marker, b"")
         return is_enrolled
@@ -341,14 +341,14 @@ class Planner:
             member = self._ledger.members.get(validator.name)
             if member is None:
                 self._changes.warnings.append(f"{validator.name} is no member: see comity membership")
-            elif member["reachable"] and marker.exists():
+            elif member["reachable"] and exists(marker):
                 self._changes.add("remove", marker, partial(marker.unlink, missing_ok=True))
                 return {}
-        if marker.exists() and delivered.has_used_first_start(self._site, validator):
+        if exists(marker) and delivered.has_used_first_start(self._site, validator):
             self._changes.add("remove", marker, partial(marker.unlink, missing_ok=True))
             return {}
         agreed = [each.peer_address for each in self._network.validators if each.name == validator.name]
-        if not marker.exists():
+        if not exists(marker):
             return {}
         if agreed and agreed != [validator.address]:
             self._changes.warnings.append(
@@ -380,7 +380,7 @@ class Planner:
     def _check_new_terminals(self) -> None:
         """Refuse what validators would. Without a gateway, only a new installation's terminals are known to be new."""
         ledger = self._ledger
-        if ledger is None and not (self._site.folder / NEW_INSTALLATION).exists():
+        if ledger is None and not exists(self._site.folder / NEW_INSTALLATION):
             return
         corridor = corridor_of(_read_genesis(self._site).parameters) if ledger is None else ledger.corridor
         for each in self._enrolments.values():
@@ -408,8 +408,9 @@ class Planner:
         published = ledger.envelope_keys(site.authority)
         if not published:
             path = site.keys / "envelope.key"
-            key = EnvelopePrivateKey.from_pem(path.read_bytes()) if path.exists() else EnvelopePrivateKey.generate()
-            if not path.exists():
+            saved = read_if_present(path)
+            key = EnvelopePrivateKey.generate() if saved is None else EnvelopePrivateKey.from_pem(saved)
+            if saved is None:
                 changes.write(path, key.to_pem())
             payload = {"authority": site.authority, "key": key.public}
             found.append(Draft("registry.publish_envelope_key", site.registrar, payload))
@@ -420,7 +421,7 @@ class Planner:
                     f"or kept elsewhere, create the empty file {delivered.absent_key_marker(site, public)}. "
                     "Declarants encrypt to your newest key, so publish another if that one is destroyed"
                 )
-        if marker.exists() and ledger.has_steps:
+        if exists(marker) and ledger.has_steps:
             found.insert(0, Draft("registry.require_steps", founder, {"reason": REASON}))
         for each in found:
             if isinstance(each, str):
@@ -430,7 +431,7 @@ class Planner:
                 details += f"; at {each.payload['post']}" if "post" in each.payload else ""
                 what = f"{each.kind} {each.subject}" + (f" ({details})" if details else "")
                 changes.add("sign", what, partial(ledger.registrar.submit, *each))
-        if marker.exists():
+        if exists(marker):
             changes.add("remove", marker, marker.unlink)
 
 
@@ -451,9 +452,9 @@ def _check_sources(site: Installation) -> None:
 
 def _carried_files(home: Path) -> dict[str, bytes]:
     files = {}
-    for entry in sorted(home.glob("[!.]*")):
+    for entry in matching(home, "[!.]*"):
         if entry.name not in _NOT_CARRIED:
-            for path in files_in(entry).values() if entry.is_dir() else [entry]:
+            for path in files_in(entry).values() if is_dir(entry) else [entry]:
                 files[path.relative_to(home).as_posix()] = path.read_bytes()
     return files
 
@@ -476,7 +477,7 @@ def _refuse_old_listeners(program: Program, old_address: str) -> None:
 def _last_manifest(folder: Path) -> dict[str, Any]:
     """Return what the last run has written. Anything else may be somebody's data."""
     path = folder / MANIFEST
-    return values_of(path.read_bytes(), path) if path.exists() else {}
+    return values_of(read_if_present(path) or b"", path)
 
 
 def _sha256(path: Path) -> str:

@@ -13,6 +13,7 @@ from comity._api.runtime.credentials import CredentialError, check_common_name, 
 from comity._api.runtime.renewal import RenewableCertificate
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import LedgerError
+from comity._ledger.paths import exists
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation.gateways import copy_sources
@@ -83,14 +84,14 @@ def check_identity(node: Program, home: Path, authority: str) -> list[str]:
     certificate = home / "certificate.pem"
     key = home / "certificate.key"
     ca = home / ("ca.pem" if node.kind == "gateways" else f"ca/{authority}.pem")
-    if node.kind not in ("validators", "gateways") or not certificate.exists():
+    if node.kind not in ("validators", "gateways") or not exists(certificate):
         return []
     try:
         check_common_name(certificate, node.name)
-        if not key.exists():
+        if not exists(key):
             return []
         read_key_pair(certificate, key)
-        if not ca.exists():
+        if not exists(ca):
             return []
         read_certificates(ca)
     except CredentialError as error:

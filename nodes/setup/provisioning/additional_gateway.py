@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from comity._api.gateway.config import GatewayConfig
+from comity._ledger.paths import matching
 from comity._nodes.config import Address, ConfigError
 from comity._nodes.config.baselines import baseline_tables
 from comity._nodes.config.declared import as_table
@@ -136,7 +137,7 @@ def _copied_settings(like: GatewayConfig, copies: CopiedFiles) -> dict[str, Any]
             like.reference, lambda _, path: copies.copy("reference", path), refuse=None, unlisted=unlisted
         )
     if like.code_tables is not None:
-        converted["code_tables"] = copies.copy_all("codes", sorted(like.code_tables.glob("*.csv")))
+        converted["code_tables"] = copies.copy_all("codes", matching(like.code_tables, "*.csv"))
     return as_table(like, copies.copy, without=(*_NOT_COPIED, "attachments", "envelope_keys", "copying"), **converted)
 
 

@@ -19,8 +19,8 @@ from pathlib import Path
 
 from comity._api.runtime.proxies import is_loopback
 from comity._ledger.errors import LedgerError, Untrue
-from comity._ledger.folders import is_vacant
 from comity._ledger.keys.loader import private_key
+from comity._ledger.paths import exists, is_vacant, matching
 from comity._ledger.tlog.membership import Member, Role
 from comity._nodes.config import Address, ConfigError
 from comity._nodes.setup.provisioning.additional_gateway import check_host
@@ -139,7 +139,7 @@ def has_other_gateways(directory: Path, urls: Sequence[str]) -> bool:
 def partner_sources(directory: Path) -> list[dict[str, str]]:
     """Return the gateways that the other authorities named at the founding, as sources. Raises ConfigError."""
     parts = []
-    for path in sorted((directory / _OTHER_PARTS).glob(f"*{PART_SUFFIX}")):
+    for path in matching(directory / _OTHER_PARTS, f"*{PART_SUFFIX}"):
         try:
             parts.append(parse_part_text(path.read_text(encoding="utf-8")))
         except (LedgerError, UnicodeError) as error:
@@ -242,7 +242,7 @@ class FoundingCeremony:
         others' parts. On Untrue, Malformed or ConfigError, nothing has been written.
         """
         agreement.check_received_codes(self.part.name, received_codes)
-        if self.network.genesis.exists():
+        if exists(self.network.genesis):
             raise ConfigError(
                 f"{self.network.genesis}: already exists: this folder belongs to a network. For another one, "
                 "begin with `comity network part` in a new folder"
@@ -271,7 +271,7 @@ class FoundingCeremony:
             files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), copy_from, cas)
         # Write the genesis record last, so that its presence means that the folder is complete.
         files[network.genesis] = files.pop(network.genesis)
-        left = [str(path) for path in files if path.exists()]
+        left = [str(path) for path in files if exists(path)]
         if left:
             raise ConfigError(f"an interrupted attempt has left files; remove them first: {' '.join(left)}")
         write_files(files, durable=True)

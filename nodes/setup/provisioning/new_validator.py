@@ -18,8 +18,8 @@ from typing import Any
 
 from comity._api.runtime.proxies import is_loopback
 from comity._ledger.errors import LedgerError
-from comity._ledger.folders import is_vacant
 from comity._ledger.keys.loader import private_key
+from comity._ledger.paths import exists, is_vacant
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.membership import MembershipRegister, Step, add_step, ca_credential
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey
@@ -274,7 +274,7 @@ def _genesis(like: ValidatorConfig) -> tuple[Genesis, bytes]:
 
 def _authority(directory: Path, name: str, *, new: bool) -> tuple[certificates.CertificateAuthority, FileContents]:
     """Load a CA, or create one for a new neutral party. Return it with any files that must be written."""
-    if new and not (directory / "ca.key").exists():
+    if new and not exists(directory / "ca.key"):
         made = certificates.create_authority(name, NEUTRAL_COUNTRY, datetime.datetime.now(datetime.UTC))
         return made, ca_files(directory, made)
     try:

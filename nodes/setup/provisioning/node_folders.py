@@ -19,6 +19,7 @@ from comity._api.runtime.store_record import RECORDS
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE, sync, write_new_file
 from comity._ledger.keys.loader import format_key_file
+from comity._ledger.paths import exists, is_dir
 from comity._ledger.tlog.note import NoteSigner
 from comity._nodes.config import Address, ConfigError
 from comity._nodes.validator.transport import certificates
@@ -82,12 +83,12 @@ def write_files(files: Mapping[Path, bytes | str | None], *, durable: bool = Fal
     Use `durable` for files that cannot be recreated, such as keys that have been announced: they are then synced.
     """
     for path in files:
-        if path.exists():
+        if exists(path):
             raise ConfigError(f"{path}: already exists; nothing is overwritten")
     made: list[Path] = []
     try:
         for path, data in files.items():
-            for folder in reversed([each for each in path.parents if not each.exists()]):
+            for folder in reversed([each for each in path.parents if not exists(each)]):
                 folder.mkdir()
                 made.append(folder)
             if data is None:
@@ -100,7 +101,7 @@ def write_files(files: Mapping[Path, bytes | str | None], *, durable: bool = Fal
     except BaseException as error:  # also clean up after an interrupt
         for path in reversed(made):
             with suppress(OSError):
-                path.rmdir() if path.is_dir() else path.unlink()
+                path.rmdir() if is_dir(path) else path.unlink()
         if isinstance(error, OSError):
             raise ConfigError(f"{error.filename}: cannot be written: {error.strerror or error}") from error
         raise

@@ -42,8 +42,8 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._contracts.catalogue import CONTRACTS, default_versions, newest_versions
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import LedgerError
-from comity._ledger.folders import is_vacant
 from comity._ledger.parsing.toml_text import TomlText
+from comity._ledger.paths import exists, is_vacant, read_if_present
 from comity._ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator, GenesisWitness
 from comity._ledger.tlog.membership import MembershipRegister, Role
 from comity._ledger.tlog.note import NoteSigner
@@ -318,14 +318,14 @@ def document_statements(network: Network) -> Iterator[tuple[str, str, str, dict[
     Each publishes its envelope key and enrols its gateways' copiers. A network made without `documents` yields nothing.
     """
     for authority in network.authorities:
-        if authority.key("envelope").exists():
-            public = EnvelopePrivateKey.from_pem(authority.key("envelope").read_bytes()).public
+        if (pem := read_if_present(authority.key("envelope"))) is not None:
+            public = EnvelopePrivateKey.from_pem(pem).public
             payload = {"authority": authority.name, "key": public}
             yield authority.name, "registry.publish_envelope_key", f"{authority.name}/registrar", payload
     for gateway in network.gateways:
         path = gateway.config.with_name(f"{COPIER_KEY}.pub")
-        if path.exists():
-            enrolment = {"key": path.read_bytes(), "roles": ["auditor"]}
+        if (key := read_if_present(path)) is not None:
+            enrolment = {"key": key, "roles": ["auditor"]}
             yield gateway.authority, "registry.enrol", copier_id(gateway.authority, gateway.name), enrolment
 
 
@@ -585,6 +585,6 @@ def load_network(directory: str | Path) -> Network:
 def _agreed_origin(genesis: Path) -> str:
     """Return the origin from the genesis record, or an empty string if the authorities have not agreed on one yet."""
     try:
-        return Genesis.decode(genesis.read_bytes()).origin if genesis.exists() else ""
+        return Genesis.decode(genesis.read_bytes()).origin if exists(genesis) else ""
     except LedgerError as error:
         raise ConfigError(f"{genesis}: is not a genesis record: {error}") from error

@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from comity._ledger.atomic_files import replace_own_file, sync
+from comity._ledger.paths import descendants, exists, is_file
 
 
 def give_to_owner(folder: Path, like: Path) -> None:
@@ -18,7 +19,7 @@ def give_to_owner(folder: Path, like: Path) -> None:
     """
     if os.geteuid() == 0:
         owner = like.stat()
-        for path in (folder, *folder.rglob("*")):
+        for path in (folder, *descendants(folder)):
             os.chown(path, owner.st_uid, owner.st_gid, follow_symlinks=False)
 
 
@@ -26,7 +27,7 @@ class DataFiles:
     """Durable file operations on the real disk. The simulator substitutes an in-memory implementation."""
 
     def exists(self, path: Path) -> bool:
-        return path.exists()
+        return exists(path)
 
     def read(self, path: Path) -> bytes:
         """Return the contents of a file. Raises OSError."""
@@ -35,7 +36,7 @@ class DataFiles:
     def names(self, folder: Path) -> list[str]:
         """Return the sorted names of the files in a folder, or an empty list if it does not exist. Raises OSError."""
         try:
-            return sorted(each.name for each in folder.iterdir() if each.is_file())
+            return sorted(each.name for each in folder.iterdir() if is_file(each))
         except FileNotFoundError:
             return []
 

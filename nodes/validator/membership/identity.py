@@ -21,6 +21,7 @@ from comity._contracts.governance.authority_keys import AuthorityKeys
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation, private_key
 from comity._ledger.keys.token import PinRefused, TokenSigner
+from comity._ledger.paths import exists
 from comity._ledger.tlog.cosignature import GostCosigner, MlDsaCosigner, Sm2Cosigner, SubtreeCosigner
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.membership import Member, MembershipRegister, Role
@@ -114,7 +115,7 @@ def load_identity(config: ValidatorConfig) -> ValidatorIdentity:
     cosigner_key = None if config.cosigner_key is None else _key(config.cosigner_key)
     log_key = None if config.log_key is None else _key(config.log_key)
     log_key_next = None if config.log_key_next is None else _key(config.log_key_next)
-    has_data = (config.data / _LEDGER_FOLDER).exists()
+    has_data = exists(config.data / _LEDGER_FOLDER)
     if not has_data:
         _check_policy(config, genesis, policy, members)
     _check_keys(config, genesis, members.get(config.name), cosigner_key, log_key)

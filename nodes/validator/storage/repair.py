@@ -26,6 +26,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from comity._ledger.errors import LedgerError, Misuse, UnknownDurableState
+from comity._ledger.paths import exists, is_file, read_if_present
 from comity._ledger.store.checksummed import LaterFormat, has_valid_checksum
 from comity._ledger.store.interface import Store, StoreUnavailable
 from comity._ledger.store.leveldb import LevelDBStore
@@ -107,7 +108,7 @@ def _store_lock(path: Path) -> Iterator[None]:
     Closing any descriptor of the file in this process releases the lock, so nothing else may open it meanwhile.
     """
     lock = path / "LOCK"
-    if not lock.exists():
+    if not exists(lock):
         yield
         return
     try:
@@ -127,7 +128,7 @@ def _lock_stores(data: Path) -> Iterator[None]:
 
 def _data_files(path: Path) -> list[Path]:
     """Return a store's files, except its lock and LevelDB's diagnostic messages."""
-    return sorted(file for file in path.iterdir() if file.is_file() and file.name not in ("LOCK", "LOG", "LOG.old"))
+    return sorted(file for file in path.iterdir() if is_file(file) and file.name not in ("LOCK", "LOG", "LOG.old"))
 
 
 def _read_files(path: Path, on_progress: Progress) -> None:
@@ -178,19 +179,19 @@ def check(data: Path, on_progress: Progress = lambda what, size: None) -> Storag
 
 
 def _check(data: Path, on_progress: Progress) -> StorageReport:
-    if not (data / LEDGER).exists() and not (data / ORDER).exists():
+    if not exists(data / LEDGER) and not exists(data / ORDER):
         raise Misuse(
             f"{data}: there is neither a ledger nor a Raft log: expected the data folder of a validator. Check "
             f"that its disk is mounted. If both are really lost, {REPLACE}"
         )
     report = StorageReport(data)
-    if (data / FIRST_START).exists() and not (data / ORDER).exists():
+    if exists(data / FIRST_START) and not exists(data / ORDER):
         report.order.present = False  # a restored folder gets its Raft log at the first start
     else:
         _check_part(data, report.order, walk_raft_log, on_progress, lambda store: _read_raft_state(report, store))
     _check_part(data, report.ledger, walk_ledger, on_progress, lambda store: _read_intent(report, store))
-    if report.order.fault is None and (data / ROLLBACK_MARKER).exists():
-        report.order.fault = (data / ROLLBACK_MARKER).read_text(errors="replace")
+    if report.order.fault is None and (marker := read_if_present(data / ROLLBACK_MARKER)) is not None:
+        report.order.fault = marker.decode(errors="replace")
     if report.verdict == "whole":
         watermark, intent = report.watermark, report.intent
         if watermark is not None and watermark.floor == 0 and (intent.size if intent else 0) < watermark.size:
@@ -209,7 +210,7 @@ def _check_part(
     read: Callable[[Store], None],
 ) -> None:
     path = data / part.name
-    if not path.exists():
+    if not exists(path):
         part.present, part.fault = False, f"{path} does not exist"
         return
     try:
@@ -291,7 +292,7 @@ def _repair(data: Path, on_progress: Progress) -> tuple[StorageReport, RepairRes
     aside = None
     if report.ledger.present:
         number = 1
-        while (data / f"{LEDGER}.damaged-{number}").exists():
+        while exists(data / f"{LEDGER}.damaged-{number}"):
             number += 1
         aside = data / f"{LEDGER}.damaged-{number}"
         DataFiles().rename(data / LEDGER, aside)

@@ -4,10 +4,12 @@ The oracle knows which trip has the load, and which decisions still hold it. The
 must be free once an officer has lifted the last.
 
 With a `fault`, no lane reaches a gateway until the load is at the barrier, so that only the gateways can know of a
-hold. Lost storage may cost the holds that nobody signed, but no other.
+hold. Lost storage may cost the holds that nobody signed, but no other. With `lane_disk_fails`, the last decision is a
+stop on the lane's own machine, which then cannot examine its folder of stops.
 """
 
 import random
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from comity._contracts.kernel.recall_notes import opening_note
@@ -15,6 +17,7 @@ from tests.border_day.faults.alarm_simulation import ESCAPE, SPARE_TRACTOR, TRAC
 from tests.border_day.faults.simulation import Violation
 from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY
 from tests.support.lanes.single_trucks import trip
+from tests.support.unreadable import unreadable
 
 LAST_TRACTOR, SPARE_TRAILER = "KZ/317MNP05", "KZ/63RST05"
 PLACINGS = ("order", "signed", "signed elsewhere", "plate", "recall", "alarm", "alarm elsewhere")
@@ -34,6 +37,7 @@ class HoldStory:
     down: tuple[int, ...] = ()  # the gateways that are off from the last placing until after the moves
     lane: int = 0
     fault: str = ""  # of both gateways
+    lane_disk_fails: bool = False
 
     def simpler(self):
         for name in ("placings", "moves", "down"):
@@ -53,6 +57,7 @@ def around_a_hold(seed):
         down=dice.choice(((), (), (0,), (1,), (0, 1))),
         lane=dice.randrange(2),
         fault=dice.choice(("",) * len(FAULTS) + FAULTS),
+        lane_disk_fails=dice.random() < 0.25,
     )
 
 
@@ -101,6 +106,8 @@ class HoldSimulation:
         for placing in sorted(self._in_force):
             self._try_load()
             self._lift(placing)
+        if story.lane_disk_fails:
+            self._try_stop_on_failing_disk()
         if not self._passes(self._load):
             self.stopped_needlessly.append(True)
             self._lift("")
@@ -240,6 +247,19 @@ class HoldSimulation:
     def _try_load(self):
         if self._passes(self._load):
             raise Violation(ESCAPE, f"despite {', '.join(sorted(self._in_force))}")
+
+    def _try_stop_on_failing_disk(self):
+        lane = self._site.lanes[self.story.lane]
+        vehicle = self._ledger.view(self._load)["vehicle"]
+        self._bring_to_lanes(self._load)
+        self._site.wait(1)
+        self._site.command("stop", vehicle, lane.file, "--without-pass", "--reason", "by telephone", status=0)
+        self.log.append(f"the officer stops {vehicle} at the lane, whose disk then fails")
+        with unreadable(lane.lane.stops.folder), suppress(OSError):  # at which a running lane waits for its disk
+            if self._site.passes(lane, self._load):
+                raise Violation(ESCAPE, "despite a stop at the lane")
+        lane.leave()
+        self._site.command("lift", vehicle, lane.file, status=0)
 
     def _try_innocent(self, vehicle, trailer):
         self.stopped_needlessly.append(

@@ -14,6 +14,7 @@ from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.gateway.holds.follower import LedgerHolds
 from comity._api.gateway.holds.hold import holds_lifted_by
 from comity._api.gateway.holds.store import TruckHolds
+from comity._ledger.paths import matching
 
 BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),
@@ -51,6 +52,7 @@ HOLD_BUGS = {
     "a hold does not spread": (TruckHolds.spread, "for hold in holds:", "for hold in ():"),
     "a gateway reads nothing back": (LedgerHolds._begin_restoring, "- READ_BACK_S", "+ READ_BACK_S"),
     "a lane takes any list for current": (StatusReporter.report, 'not answer.get("current", True)', "False"),
+    "what cannot be listed is empty": (matching, "except FileNotFoundError:", "except OSError:"),
 }
 
 

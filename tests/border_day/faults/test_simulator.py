@@ -28,6 +28,7 @@ HOLD_STORIES = {
     "a hold does not spread": {"placings": ("plate",), "moves": ("new tractor",)},
     "a gateway reads nothing back": {"placings": ("alarm elsewhere",), "fault": "empty storage"},
     "a lane takes any list for current": {"placings": ("alarm elsewhere",), "fault": "lag"},
+    "what cannot be listed is empty": {"lane_disk_fails": True},
 }
 
 

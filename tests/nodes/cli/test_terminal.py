@@ -138,14 +138,14 @@ def test_running_out_of_memory_is_neither_a_bug_nor_a_verdict(
     assert capsys.readouterr().err == "error: there is not enough memory; this says nothing about what was checked\n"
 
 
-@pytest.mark.parametrize("number", [errno.EACCES, errno.ENAMETOOLONG, errno.ENOTDIR])
+@pytest.mark.parametrize("number", [errno.EACCES, errno.ENAMETOOLONG, errno.ELOOP, errno.ESTALE])
 def test_a_forbidden_path_is_named_and_is_not_a_bug(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path, number: int
 ) -> None:
     def refuse(*_: object, **__: object) -> None:
         raise OSError(number, os.strerror(number), "/keys/truck.key.pub")
 
-    monkeypatch.setattr(Path, "exists", refuse)
+    monkeypatch.setattr("comity._nodes.cli.keys.exists", refuse)
     monkeypatch.setattr(sys, "argv", ["comity", "keys", "new", str(tmp_path / "truck.key")])
     with pytest.raises(SystemExit) as ended:
         main()

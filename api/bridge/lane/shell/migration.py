@@ -20,12 +20,13 @@ from comity._api.protocol.lanes import READING
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._ledger import cbor
 from comity._ledger.errors import Malformed
+from comity._ledger.paths import matching
 
 
 def read_earlier_files(data: Path, warn: Callable[[str], None]) -> LaneState:
     state = LaneState()
     for pattern, read in (*_READERS.items(), ("passes/*.truck", _read_pass)):
-        for path in sorted(data.glob(pattern)):
+        for path in matching(data, pattern):
             try:
                 read(state, path)
             except ValueError, KeyError, TypeError, AttributeError, IndexError, Malformed, IdentifierError:
@@ -43,7 +44,7 @@ def _holder(reason: str) -> str | None:
 
 def remove_earlier_files(data: Path, state: LaneState) -> None:
     for pattern in _READERS:
-        for path in data.glob(pattern):
+        for path in matching(data, pattern):
             path.unlink()
     for name, reason in Stops(data).reasons().items():
         if name in state.holds and _holder(reason) is not None:

@@ -22,6 +22,7 @@ from comity._api.runtime.redaction import redact
 from comity._contracts.proofs.crossing_pass import MAX_PASS_BYTES
 from comity._contracts.proofs.pass_code import encode_pass_code
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
+from comity._ledger.paths import matching
 
 _KEPT: Final = 500
 _RETRY_S: Final = 2.0
@@ -35,7 +36,7 @@ class OfferRelay:
 
     def __init__(self, data: Path, urls: Sequence[str], warn: Callable[[str], None]) -> None:
         self._folder, self._log = data / "offers", warn
-        paths = sorted(self._folder.glob("*.offer"), key=lambda each: each.stat().st_mtime_ns)
+        paths = sorted(matching(self._folder, "*.offer"), key=lambda each: each.stat().st_mtime_ns)
         self._offers = {each.stem: each.read_bytes() for each in paths}
         self._unsent = {url: dict(self._offers) for url in urls}
 

@@ -14,6 +14,7 @@ from typing import Any, Final
 from comity._api.bridge.alerts import LaneAlert
 from comity._api.bridge.lane.core.visit import Visit
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
+from comity._ledger.paths import read_if_present
 
 # How long the alert about a refusal lasts.
 ALERT_DURATION_MS: Final = 86_400_000
@@ -88,5 +89,5 @@ class OfflinePassageLog:
         self._take(row)
 
     def _append(self, row: Mapping[str, Any]) -> None:
-        before = self._file.read_bytes() if self._file.exists() else b""
+        before = read_if_present(self._file) or b""
         replace_file(self._file, before + json.dumps(row, ensure_ascii=False).encode() + b"\n", PRIVATE_FILE_MODE)

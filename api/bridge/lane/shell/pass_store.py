@@ -12,6 +12,7 @@ from comity._contracts.registry.record import Participant, decode_participant
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity._ledger.errors import Malformed
+from comity._ledger.paths import exists, matching
 
 _SUFFIX: Final = ".truck"
 _DAMAGED: Final = (Malformed, TypeError, ValueError, KeyError)
@@ -53,7 +54,7 @@ class PassStore:
         self.tags: dict[str, str] = {}  # the plate of each
         with suppress(FileNotFoundError, *_DAMAGED):  # without them, plates decide
             self.tags = dict(cast(Any, cbor.decode((self._folder / "tags").read_bytes())))
-        for path in sorted(self._folder.glob(f"*{_SUFFIX}")):
+        for path in matching(self._folder, f"*{_SUFFIX}"):
             try:
                 stored = cast(Any, cbor.decode(path.read_bytes()))
                 truck = ExpectedTruck(**{part.name: stored[part.name] for part in fields(ExpectedTruck)})
@@ -72,7 +73,7 @@ class PassStore:
 
     @property
     def is_in_use(self) -> bool:
-        return self._folder.exists()
+        return exists(self._folder)
 
     def get(self, mrn: str) -> ExpectedTruck:
         return self.trucks.get(mrn, ExpectedTruck())

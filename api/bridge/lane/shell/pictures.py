@@ -14,6 +14,7 @@ from comity._api.client.sender.sender import Sender
 from comity._api.documents.attachments.kinds import PHOTO
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity._ledger.keys.token import KeyUnavailable
+from comity._ledger.paths import matching, read_if_present
 from comity._ledger.statement import Statement
 
 # After a misread plate, an older photo may be needed.
@@ -43,7 +44,7 @@ class PhotoStore:
             self._sender = device._sender
         else:
             self._sender = Sender(Queue(folder.with_suffix(SUFFIX)))
-        for path in sorted(folder.glob(f"*{_REFERENCED}")):
+        for path in matching(folder, f"*{_REFERENCED}"):
             self._enqueue(path)
 
     def _enqueue(self, path: Path) -> None:
@@ -54,7 +55,7 @@ class PhotoStore:
         """Store a photo, and delete the oldest unreferenced ones beyond the limit. Raises OSError."""
         path = self._folder / f"{sha256.hex()}{_SEEN}"
         replace_file(path, photo, PRIVATE_FILE_MODE)
-        others = sorted(self._folder.glob(f"*{_SEEN}"), key=lambda each: (each == path, each.stat().st_mtime_ns))
+        others = sorted(matching(self._folder, f"*{_SEEN}"), key=lambda each: (each == path, each.stat().st_mtime_ns))
         for old in others[:-PICTURES_MAX]:
             old.unlink(missing_ok=True)
 
@@ -68,8 +69,8 @@ class PhotoStore:
     def queue(self, statement: Statement) -> None:
         """Queue a signed statement with the photo that it names. Raises OSError."""
         path = self._folder / f"{cast(bytes, statement.payload.get('photo_sha256', b'')).hex()}{_SEEN}"
-        if path.exists():
-            self._device.keep(with_files(statement, [path.read_bytes()]))
+        if (photo := read_if_present(path)) is not None:
+            self._device.keep(with_files(statement, [photo]))
             path.unlink()
         else:  # it has no photo, or an earlier statement has queued it
             self._device.keep(statement)

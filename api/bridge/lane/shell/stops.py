@@ -4,6 +4,7 @@ from pathlib import Path
 from urllib.parse import quote, unquote
 
 from comity._ledger.atomic_files import replace_file
+from comity._ledger.paths import matching
 
 _LIFTED = ".lifted"
 _SUFFIX = ".stop"
@@ -31,9 +32,8 @@ class Stops:
         self._path(identifier).unlink(missing_ok=True)
 
     def reasons(self) -> dict[str, str]:
-        # Unlike `glob`, `iterdir` fails for a folder that may not be read, and the barrier then stays shut.
-        paths = sorted(self.folder.iterdir()) if self.folder.exists() else []
-        return {unquote(each.stem): _one_line(each) for each in paths if each.suffix == _SUFFIX}
+        """Return the reason of each stop. If the folder cannot be read, the error keeps the barrier shut."""
+        return {unquote(each.stem): _one_line(each) for each in matching(self.folder, f"*{_SUFFIX}")}
 
     def placed_ms(self, identifier: str) -> int:
         return max(0, self._path(identifier).stat().st_mtime_ns // 1_000_000)
@@ -44,9 +44,9 @@ class Stops:
         replace_file(self._path(hold_id).with_suffix(_LIFTED), reason.encode(errors="replace"), 0o644)
 
     def lifted_holds(self) -> list[str]:
-        return [unquote(path.stem) for path in self.folder.glob(f"*{_LIFTED}")]
+        return [unquote(path.stem) for path in matching(self.folder, f"*{_LIFTED}")]
 
     def lift_reasons(self, since_s: float) -> dict[str, str]:
         """Return the reason of each hold that was lifted here since then, the newest first."""
-        dated = sorted(((path.stat().st_mtime, path) for path in self.folder.glob(f"*{_LIFTED}")), reverse=True)
+        dated = sorted(((path.stat().st_mtime, path) for path in matching(self.folder, f"*{_LIFTED}")), reverse=True)
         return {unquote(path.stem): _one_line(path) for lifted_s, path in dated if lifted_s >= since_s}

@@ -58,6 +58,7 @@ from comity._api.documents.formats.tabular.mapping import (
 from comity._api.messages import Message, message_of
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
+from comity._ledger.paths import matching
 
 MAX_MAPPING_BYTES = 1024 * 1024
 # What is true of one file only. A row number that is remembered would drop an item of the next, and an encoding
@@ -186,7 +187,7 @@ def files_to_save(mappings: Sequence[Values], saved: Sequence[Values]) -> dict[s
 def load_saved(folder: Path) -> list[Values]:
     """Read and check every mapping in a folder, which need not exist yet."""
     saved: list[Values] = []
-    for path in sorted(folder.glob("*.toml")):
+    for path in matching(folder, "*.toml"):
         try:
             with path.open("rb") as file:
                 data = file.read(MAX_MAPPING_BYTES + 1)

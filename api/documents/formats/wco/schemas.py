@@ -12,6 +12,7 @@ from lxml import etree
 
 from comity._api.documents.formats.wco.xml_reader import XmlRefused, utf8_of
 from comity._api.messages import Message
+from comity._ledger.paths import descendants, is_file
 
 MAX_SCHEMA_BYTES = 8 * 1024 * 1024
 MAX_SCHEMA_FILES = 256
@@ -33,7 +34,7 @@ class _FolderResolver(etree.Resolver):  # type: ignore[misc]
         location = (system_url or "").removeprefix("file://")
         # Locations inside a schema arrive percent-encoded, but the initial request does not.
         for path in (Path(location).resolve(), Path(unquote(location)).resolve()):
-            if path.is_relative_to(self._folder) and path.is_file():
+            if path.is_relative_to(self._folder) and is_file(path):
                 return self.resolve_string(_read(path), context, base_url=_address(path))
         raise SchemaUnusable(f"schema refers to {system_url!r:.200}: expected a file in {self._folder}")
 
@@ -66,7 +67,7 @@ class SchemaValidator:
     def __init__(self, folder: Path) -> None:
         self._folder = folder.resolve()
         self._by_namespace: dict[str, Path] = {}
-        files = sorted(self._folder.rglob("*.xsd"))[: MAX_SCHEMA_FILES + 1]
+        files = descendants(self._folder, "*.xsd")[: MAX_SCHEMA_FILES + 1]
         if not files or len(files) > MAX_SCHEMA_FILES:
             raise SchemaUnusable(f"{folder}: expected 1 to {MAX_SCHEMA_FILES} .xsd files, got {len(files)}")
         for path in files:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from comity._api.gateway.files.storage.interfaces import BlobPart, hash_in
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, sync
+from comity._ledger.paths import exists
 
 PARTIAL = "partial"
 DAMAGED = "damaged"
@@ -82,7 +83,7 @@ class FolderBlobStore:
         self._path(sha256).replace(self._root / DAMAGED / sha256.hex())
 
     def is_quarantined(self, sha256: bytes) -> bool:
-        return (self._root / DAMAGED / sha256.hex()).exists()
+        return exists(self._root / DAMAGED / sha256.hex())
 
     def quarantined(self) -> dict[str, float]:
         found = {}
@@ -120,7 +121,7 @@ def _names(folder: Path) -> list[str]:
 
 
 def _make_folder(folder: Path) -> None:
-    if not folder.exists():
+    if not exists(folder):
         _make_folder(folder.parent)
         folder.mkdir(mode=PRIVATE_FOLDER_MODE, exist_ok=True)
         sync(folder.parent)

@@ -10,6 +10,7 @@ from pathlib import Path
 from comity._api.gateway.files.storage import settings
 from comity._api.gateway.files.storage.interfaces import Database
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
+from comity._ledger.paths import read_if_present
 
 _FILE = "upload-count"
 
@@ -36,7 +37,7 @@ class UploadCount:
 
     def check(self) -> None:
         """Mark the index as not reconciled if it is an old one."""
-        copied = self._path.read_bytes() if self._path.exists() else b""
+        copied = read_if_present(self._path) or b""
         if copied.isdigit() and int(copied) > self._in_index():
             with self._index.transaction() as db:
                 settings.remove_setting(db, settings.RECONCILED_S)

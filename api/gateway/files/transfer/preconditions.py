@@ -9,6 +9,7 @@ from comity._api.gateway.files.transfer.move_in import is_moved_in
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder
 from comity._api.runtime.store_record import SHARED, StoreRecord
+from comity._ledger.paths import is_dir
 
 
 def check_preconditions(
@@ -19,7 +20,7 @@ def check_preconditions(
         if record is not None and (why := describe_lost(shared, record)) is not None:
             raise OSError(f"{why}: run comity backup restore")
         _check_pairing(shared)
-        if former_folder.is_dir() and not is_moved_in(folder, shared):
+        if is_dir(former_folder) and not is_moved_in(folder, shared):
             raise OSError(f"it lacks files, holds or erasures of {former_folder}: run comity gateway move-in")
     if record is not None:
         record.write(SHARED)

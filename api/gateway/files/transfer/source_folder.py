@@ -20,6 +20,7 @@ from comity._api.gateway.files.storage.interfaces import hash_in
 from comity._api.gateway.files.store import DAMAGED, INDEX
 from comity._api.gateway.files.transfer.tables import OPENINGS, StateTables
 from comity._ledger.errors import Misuse
+from comity._ledger.paths import exists, is_symlink, matching
 
 
 def database_file(root: Path, table: str, authority: str) -> Path:
@@ -81,16 +82,16 @@ class SourceFolder(StateTables):
 @contextmanager
 def locked_folder(root: Path, authority: str) -> Iterator[SourceFolder]:
     """Open a folder, and keep its gateway from starting. Raises Misuse if it is the wrong one, or OSError."""
-    locks = [root / name for name in (GATEWAY_LOCK, BACKUP_LOCK) if (root / name).exists()]
-    if not locks and not (root / INDEX).exists():
+    locks = [root / name for name in (GATEWAY_LOCK, BACKUP_LOCK) if exists(root / name)]
+    if not locks and not exists(root / INDEX):
         raise Misuse(f"{root}: expected the attachments folder of a gateway that has run, or a backup of one")
-    if (root / BACKUP_LOCK).exists() and not (root / COMPLETE).exists():
+    if exists(root / BACKUP_LOCK) and not exists(root / COMPLETE):
         raise Misuse(f"{root}: is not a complete backup of attachments")
-    if not (root / INDEX).exists() and any((root / name).exists() for name in (HOLDS, ERASURES)):
+    if not exists(root / INDEX) and any(exists(root / name) for name in (HOLDS, ERASURES)):
         raise Misuse(f"{root}: has lost {INDEX}, which says what was erased: run comity backup restore there first")
-    if (root / SHARED).is_symlink() and not (root / SHARED).exists():
+    if is_symlink(root / SHARED) and not exists(root / SHARED):
         raise Misuse(f"{root / SHARED}: links to a folder that is not here: bring that one too, or remove the link")
-    owners = sorted(path.stem for path in (root / SHARED).glob("*.sqlite"))
+    owners = sorted(path.stem for path in matching(root / SHARED, "*.sqlite"))
     if owners and authority not in owners:
         raise Misuse(f"{root}: expected a folder of {authority}, got one of {owners[0]}")
     with ExitStack() as stack:

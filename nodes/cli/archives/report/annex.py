@@ -17,6 +17,7 @@ from comity._api.documents.inbound.value_gaps import (
 )
 from comity._api.gateway.files.storage.file_format import decode_stored
 from comity._api.messages.formatting import decimal
+from comity._ledger.paths import is_file, matching
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.report import markup
 from comity._nodes.cli.archives.report.markup import Texts, add_section, add_table, add_text
@@ -31,13 +32,13 @@ def prepare_comparison(key_paths: Sequence[Path], attachments: Sequence[Path]) -
     """Read the keys and find the envelopes, or exit with an error."""
     keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in key_paths]
     # A gateway's folder or its backup may hold terabytes of photos, so its files are found by name.
-    stores = [path for path in attachments if any(path.glob(_STORED_FILE))]
+    stores = [path for path in attachments if any(matching(path, _STORED_FILE))]
     files = given_files([path for path in attachments if path not in stores])
 
     def fetch(sha256: bytes) -> bytes:
         name = sha256.hex()
         for store in stores:
-            if (path := store / name[:2] / name).is_file():
+            if is_file(path := store / name[:2] / name):
                 return decode_stored(sha256, path.read_bytes())[1]
         data = files.fetch(sha256)
         if data is None:
