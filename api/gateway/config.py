@@ -12,8 +12,9 @@ from urllib.parse import urlsplit
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.gateway.shared_storage import SharedStorage
-from comity._api.runtime.proxies import is_loopback, tls_context
+from comity._api.runtime.proxies import is_loopback
 from comity._api.runtime.settings import MAX_ATTACHMENT_LIMIT, MAX_GATEWAY_LIMIT, Key, LogLevel, Matches, Range
+from comity._api.runtime.tls import context_without_cas, tls_context
 from comity._api.runtime.tracing import TracingTarget
 from comity._ledger.algorithms import PrivateKey
 
@@ -123,7 +124,7 @@ class CopySource(NamedTuple):
     def tls_context(self) -> ssl.SSLContext:
         """Return the context that verifies the other gateway. Raises OSError."""
         if self.url.startswith("http://"):
-            return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # never used, so no certificates are loaded
+            return context_without_cas()
         path = self.ca_certificate
         try:
             context = tls_context(path)

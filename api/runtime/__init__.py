@@ -1,1 +1,1 @@
-"""Shared support for long-running processes: logging, tracing, signals, back-off, proxies and garbage collection."""
+"""Shared support for programs: logging, tracing, signals, back-off, proxies, TLS and garbage collection."""

@@ -5,13 +5,12 @@
 | `remote_client`: gateways and webhooks | applies, by the rules of `proxies` | 8 s; a blocking one, any time |
 | `local_client`: a post's equipment, lanes and programs | never | 8 s |
 
-Both trust the CAs that `verify` names, and otherwise those of `proxies.tls_context`. Their errors name the cause, and
+Both trust the CAs that `verify` names, and otherwise those of `tls.tls_context`. Their errors name the cause, and
 the proxy if there was one.
 """
 
 import errno
 import os
-import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -21,17 +20,20 @@ import httpcore
 import httpx
 
 from comity._api.runtime.name_lookup import connect_by_name, reason_of
-from comity._api.runtime.proxies import Proxy, check_tunnel, proxy_for, tls_context
+from comity._api.runtime.proxies import Proxy, check_tunnel, proxy_for
+from comity._api.runtime.tls import Ciphers, context_without_cas, tls_context
 
 
-def remote_client[C: (httpx.Client, httpx.AsyncClient)](kind: type[C], url: str, **options: Any) -> C:
+def remote_client[C: (httpx.Client, httpx.AsyncClient)](
+    kind: type[C], url: str, *, ciphers: Ciphers = Ciphers.STRICT, **options: Any
+) -> C:
     """Return a client for requests to `url`. Raises OSError, naming the variable, if its proxy cannot be used."""
     if options.get("transport") is not None:
         return kind(**options)
     proxy = proxy_for(url)
     check_tunnel(url, proxy)
     try:
-        return _client(kind, url, proxy, options)
+        return _client(kind, url, proxy, ciphers, options)
     except ImportError, ValueError, httpx.InvalidURL:
         if proxy is None:
             raise
@@ -43,27 +45,26 @@ def remote_client[C: (httpx.Client, httpx.AsyncClient)](kind: type[C], url: str,
 
 def local_client(url: str, **options: Any) -> httpx.AsyncClient:
     """Return a client that connects directly. A proxy would see a device's password, and could answer in its place."""
-    return _client(httpx.AsyncClient, url, None, options)
+    return _client(httpx.AsyncClient, url, None, Ciphers.COMPATIBLE, options)
 
 
-def tls_verification(verify: Any, base_url: str) -> Any:
+def _tls_verification(verify: Any, base_url: str, ciphers: Ciphers) -> Any:
     """Return httpx's `verify`. It takes any other object for a context, and then fails at each request."""
     if verify is True and httpx.URL(base_url).scheme == "http":
-        # Loading the usual CAs takes longer than most requests, and this address needs none.
-        return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        return context_without_cas()
     if verify is True:
-        return tls_context()
-    return tls_context(verify) if verify and isinstance(verify, str | os.PathLike) else verify
+        return tls_context(None, ciphers)
+    return tls_context(verify, ciphers) if verify and isinstance(verify, str | os.PathLike) else verify
 
 
 def _client[C: (httpx.Client, httpx.AsyncClient)](
-    kind: type[C], url: str, proxy: Proxy | None, options: dict[str, Any]
+    kind: type[C], url: str, proxy: Proxy | None, ciphers: Ciphers, options: dict[str, Any]
 ) -> C:
-    settings = {"verify": tls_verification(options.pop("verify", True), url)}
+    settings = {"verify": _tls_verification(options.pop("verify", True), url, ciphers)}
     if "limits" in options:
         settings["limits"] = options["limits"]
     if proxy is not None:
-        context = tls_context() if proxy.url.startswith("https:") else None
+        context = tls_context(None, Ciphers.COMPATIBLE) if proxy.url.startswith("https:") else None
         settings["proxy"] = httpx.Proxy(proxy.url, ssl_context=context)
     transport = _AsyncTransport if issubclass(kind, httpx.AsyncClient) else _Transport
     # A client that is given its transport ignores the environment's proxies.

@@ -16,6 +16,8 @@ from contextlib import suppress
 from itertools import product
 from typing import Any, Final
 
+from comity._api.runtime.tls import tls_reason
+
 # This outlasts one dead name server, and ends before a lane gives up on its gateway without knowing the cause.
 LOOKUP_TIMEOUT_S: Final = 8.0
 RECENT_S: Final = 600.0
@@ -117,6 +119,8 @@ async def connect_by_name[T](host: str, connect: Callable[[str], Awaitable[T]], 
 
 def reason_of(error: BaseException) -> str:
     """Return why a connection failed. Libraries wrap the system's error in one that has no text, or a vague one."""
+    if reason := tls_reason(error):
+        return reason
     cause: BaseException | None = error
     while cause is not None:
         if isinstance(cause, socket.gaierror):

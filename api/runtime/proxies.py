@@ -1,4 +1,4 @@
-"""Decides which connections use the HTTP proxy of a machine (`http_proxy`, `https_proxy`), and which CAs they trust.
+"""Decides which connections use the HTTP proxy of a machine (`http_proxy`, `https_proxy`).
 
 Connections to the machine itself never use it, and neither does gRPC between nodes. For all others, the user decides
 with `no_proxy`. This module needs only the standard library, so that an auditor's commands follow the same rules.
@@ -17,12 +17,10 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from comity._api.runtime.name_lookup import reason_of
+from comity._api.runtime.tls import tls_context
 
 # A gRPC channel option. By default gRPC uses `http_proxy` even for 127.0.0.1.
 WITHOUT_PROXY: Final = (("grpc.enable_http_proxy", 0),)
-
-# Those of Debian and of Red Hat. A Python that brings its own OpenSSL, such as conda-forge's, does not look there.
-_SYSTEM_CAS = ("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt")
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,35 +81,6 @@ def _is_exempt(url: str, no_proxy: str) -> bool:
     host_and_port = address.netloc.rpartition("@")[2]
     is_named = urllib.request.proxy_bypass_environment(host_and_port, {"no": ",".join(entries)})  # type: ignore[attr-defined]
     return "*" in entries or bool(is_named)
-
-
-def tls_context(ca: str | os.PathLike[str] | None = None) -> ssl.SSLContext:
-    """Trust a file or a folder of CAs. Without one, trust `SSL_CERT_FILE`, or else the system's CAs and Mozilla's."""
-    context = _trusting(ca)
-    # Unlike Python's defaults, these accept an issuing CA without its root, and one without key usages.
-    context.verify_flags = ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
-    return context
-
-
-def _trusting(ca: str | os.PathLike[str] | None) -> ssl.SSLContext:
-    if ca := ca or os.environ.get("SSL_CERT_FILE") or None:
-        try:
-            if os.path.isdir(ca):
-                return ssl.create_default_context(capath=ca)
-            return ssl.create_default_context(cafile=ca)
-        except OSError as error:
-            error.filename = os.fspath(ca)
-            raise
-    if folders := os.environ.get("SSL_CERT_DIR"):
-        return ssl.create_default_context(capath=folders)
-    context = ssl.create_default_context()
-    for path in filter(os.path.isfile, _SYSTEM_CAS):
-        context.load_verify_locations(path)
-    with suppress(ImportError):  # an auditor's install lacks it
-        import certifi
-
-        context.load_verify_locations(certifi.where())
-    return context
 
 
 def open_url(request: urllib.request.Request, timeout_s: float) -> Any:

@@ -10,7 +10,8 @@ content of a statement.
 
 import logging
 from collections.abc import Mapping, Sequence
-from typing import Final
+from functools import cache, partial
+from typing import Any, Final
 
 import requests
 from opentelemetry import trace
@@ -20,7 +21,9 @@ from opentelemetry.sdk.resources import Resource
 from opentelemetry.sdk.trace import ReadableSpan, TracerProvider
 from opentelemetry.sdk.trace.export import BatchSpanProcessor, SpanExporter, SpanExportResult
 from opentelemetry.sdk.trace.id_generator import RandomIdGenerator
+from requests.adapters import HTTPAdapter
 
+from comity._api.runtime.tls import Ciphers, tls_context
 from comity._api.runtime.tracing_target import TracingTarget
 
 EXPORT_TIMEOUT_S: Final = 5
@@ -109,8 +112,26 @@ _ONCE: Final = _LogOnceFilter()
 logging.getLogger(trace_exporter.__name__).addFilter(_ONCE)
 
 
+class _TlsAdapter(HTTPAdapter):
+    """Connects by the rules of `runtime.tls`, in place of those of `requests`."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._context = cache(partial(tls_context, ciphers=Ciphers.COMPATIBLE))
+
+    def build_connection_pool_key_attributes(self, request: Any, verify: Any, cert: Any = None) -> Any:
+        host, pool = super().build_connection_pool_key_attributes(request, verify, cert)
+        # `verify` is a path if one of OpenTelemetry's variables names the CA.
+        return host, pool | {"ssl_context": self._context(None if verify is True else verify)}
+
+    def cert_verify(self, conn: Any, url: str, verify: Any, cert: Any) -> None:
+        super().cert_verify(conn, url, verify, cert)
+        conn.ca_certs = conn.ca_cert_dir = None  # they would be added to the context's
+
+
 def _exporter(endpoint: str) -> SpanExporter:
     # The environment's proxy is for external traffic, and the collector is internal.
     session = requests.Session()
     session.trust_env = False
+    session.mount("https://", _TlsAdapter())
     return _Exporter(endpoint=endpoint, timeout=EXPORT_TIMEOUT_S, session=session)

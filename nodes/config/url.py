@@ -3,7 +3,7 @@
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from comity._api.runtime.proxies import tls_context
+from comity._api.runtime.tls import tls_context
 from comity._nodes.config.table import ConfigTable
 
 

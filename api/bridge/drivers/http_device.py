@@ -43,9 +43,9 @@ import httpx
 from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed, LoginRefused
 from comity._api.runtime.http_clients import local_client
 from comity._api.runtime.name_lookup import LOOKUP_TIMEOUT_S, connect_by_name, reason_of
-from comity._api.runtime.proxies import tls_context
 from comity._api.runtime.redaction import redact
 from comity._api.runtime.settings import Matches, OneOf
+from comity._api.runtime.tls import Ciphers, tls_context
 
 RESPONSE_TIMEOUT_S: Final = 5.0
 _ANSWER_BYTES_READ: Final = 64 * 1024
@@ -153,7 +153,8 @@ class HttpCommand:
         host = url.hostname or ""
         is_tls = url.scheme == "https"
         try:
-            tls: dict[str, Any] = {"ssl": tls_context(), "server_hostname": host} if is_tls else {}
+            context = tls_context(None, Ciphers.COMPATIBLE) if is_tls else None
+            tls: dict[str, Any] = {"ssl": context, "server_hostname": host} if is_tls else {}
             connect = partial(asyncio.open_connection, port=url.port or (443 if is_tls else 80), **tls)
             _, writer = await connect_by_name(host, connect, RESPONSE_TIMEOUT_S)
         except OSError as error:

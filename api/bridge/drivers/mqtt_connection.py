@@ -19,7 +19,7 @@ from paho.mqtt.properties import Properties, VariableByteIntegers
 from paho.mqtt.reasoncodes import ReasonCode
 from paho.mqtt.subscribeoptions import SubscribeOptions
 
-from comity._api.runtime.proxies import tls_context
+from comity._api.runtime.tls import Ciphers, tls_context
 
 KEEPALIVE_S: Final = 30
 CONNECT_TIMEOUT_S: Final = 5.0
@@ -139,7 +139,7 @@ def _configure(client: Client, broker: Broker) -> Client:
     if broker.username:
         client.username_pw_set(broker.username, broker.password or None)
     if broker.ca_certificate is not None:
-        context = tls_context(broker.ca_certificate)
+        context = tls_context(broker.ca_certificate, Ciphers.COMPATIBLE)
         if broker.certificate is not None:
             # With a password, OpenSSL fails on an encrypted key instead of prompting on the terminal.
             context.load_cert_chain(broker.certificate, broker.certificate_key, password=b"")

@@ -1,6 +1,7 @@
 """gRPC as a transport of the sender. Each wave of statements is one stream on a lasting channel."""
 
 import asyncio
+import os
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -13,6 +14,7 @@ from comity._api.proto import gateway_pb2 as wire
 from comity._api.proto import gateway_pb2_grpc as service
 from comity._api.protocol.problems import PROBLEMS, type_of
 from comity._api.runtime.proxies import WITHOUT_PROXY, is_loopback
+from comity._api.runtime.tls import default_cas_pem
 from comity._ledger.merkle import leaf_hash
 
 BATCH_MAX_STATEMENTS = 256
@@ -40,7 +42,11 @@ def _channel(library: Any, target: str, credentials: grpc.ChannelCredentials | N
 def target_of(url: str) -> tuple[str, grpc.ChannelCredentials | None]:
     """Return the address and the credentials for `grpcs://host:port`, or for `grpc://`, which is not encrypted."""
     scheme, _, target = url.rstrip("/").partition("://")
-    return target, grpc.ssl_channel_credentials() if scheme == "grpcs" else None
+    if scheme != "grpcs":
+        return target, None
+    # Without CAs, gRPC reads the file that its own variable names, or else its own list.
+    cas = None if os.environ.get("GRPC_DEFAULT_SSL_ROOTS_FILE_PATH") else default_cas_pem() or None
+    return target, grpc.ssl_channel_credentials(cas)
 
 
 class _Wave:

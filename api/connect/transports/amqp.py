@@ -11,7 +11,7 @@ from pika.exceptions import AMQPError, ChannelClosedByBroker, NackError, Unrouta
 from comity._api.connect.config import Amqp
 from comity._api.connect.errors import NotTakenError, RefusedError
 from comity._api.connect.message import Message
-from comity._api.runtime.proxies import tls_context
+from comity._api.runtime.tls import Ciphers, tls_context
 
 _TIMEOUT_S = 30.0
 # Pika notices silence after up to twice this time plus ten seconds. A broker may propose minutes, or no heartbeat.
@@ -71,7 +71,8 @@ class AmqpSession:
         if parameters.heartbeat is None:
             parameters.heartbeat = _HEARTBEAT_S
         if broker.url.startswith("amqps:"):
-            parameters.ssl_options = pika.SSLOptions(tls_context(broker.ca_certificate), parameters.host)
+            context = tls_context(broker.ca_certificate, Ciphers.COMPATIBLE)
+            parameters.ssl_options = pika.SSLOptions(context, parameters.host)
         self._connection = pika.BlockingConnection(parameters)
         channel = self._connection.channel()
         if broker.exchange:

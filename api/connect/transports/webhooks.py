@@ -13,6 +13,7 @@ from comity._api.connect.config import Webhook
 from comity._api.connect.errors import GoneError, NotTakenError, RefusedError, RetryAfterError
 from comity._api.connect.message import Message
 from comity._api.runtime.http_clients import remote_client
+from comity._api.runtime.tls import Ciphers
 
 _TIMEOUT_S = 30.0
 _ANSWER_BYTES = 4096
@@ -45,7 +46,13 @@ class WebhookSender:
         self._url = webhook.url
         self._delivered_on_409 = webhook.delivered_on_409
         self._signers = [standardwebhooks.Webhook(secret) for secret in webhook.secrets]
-        self._http = remote_client(httpx.Client, webhook.url, timeout=_TIMEOUT_S, verify=webhook.ca_certificate or True)
+        self._http = remote_client(
+            httpx.Client,
+            webhook.url,
+            timeout=_TIMEOUT_S,
+            verify=webhook.ca_certificate or True,
+            ciphers=Ciphers.COMPATIBLE,
+        )
 
     def send(self, message: Message) -> None:
         now = datetime.datetime.now(datetime.UTC)

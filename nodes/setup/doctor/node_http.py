@@ -7,6 +7,7 @@ from typing import Any
 
 from prometheus_client.parser import text_string_to_metric_families
 
+from comity._api.runtime.tls import context_without_cas
 from comity._nodes.config import Address
 from comity._nodes.setup.doctor.machine import local_address
 
@@ -22,7 +23,7 @@ def fetch(address: Address | None, path: str, *, tls: bool = False) -> tuple[int
     connection = http.client.HTTPConnection(local.host, local.port, timeout=TIMEOUT_S)
     if tls:
         # The certificate names the public host, not this address. Nothing is sent, and the files are checked apart.
-        context = ssl.create_default_context()
+        context = context_without_cas()
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         connection = http.client.HTTPSConnection(local.host, local.port, timeout=TIMEOUT_S, context=context)
     try:

@@ -24,6 +24,7 @@ from comity._api.proto import validator_pb2 as wire
 from comity._api.proto import validator_pb2_grpc as service
 from comity._api.runtime.listeners import with_mapped_networks
 from comity._api.runtime.proxies import is_loopback, open_url, proxy_for
+from comity._nodes.cli import main
 from comity._nodes.setup.doctor.gateway import _check_source
 from comity._nodes.validator.transport.grpc_calls import _CHANNEL_OPTIONS
 from tests.support.gateway.fake_validator import signed_statement
@@ -178,7 +179,7 @@ def test_no_proxy_takes_names_domains_and_subnets(proxied, monkeypatch, no_proxy
 def test_only_one_module_makes_http_clients_and_only_one_binds_listeners():
     rules = {
         r"httpx\.(Async)?(Client|HTTPTransport)\(|httpx\.(get|post|put|stream|request)\(": set(),
-        r"create_default_context\(": {"api/runtime/proxies.py", "nodes/setup/doctor/node_http.py"},
+        r"create_default_context\(|PROTOCOL_TLS_CLIENT": {"api/runtime/tls.py"},
         r"urlopen\(|build_opener\(": {"api/runtime/proxies.py"},
         r"create_server\(|start_http_server\(|socket\.socket\(": {
             "api/runtime/listeners.py",
@@ -216,3 +217,13 @@ def test_a_proxys_demand_for_a_login_is_named() -> None:
     proxy = httpx.MockTransport(lambda _: httpx.Response(407))
     with Client("http://gateway.x.invalid", transport=proxy) as client, pytest.raises(Exception, match="valid login"):
         client.status()
+
+
+def test_a_command_explains_an_ipv6_address_behind_a_proxy_in_one_line(proxied, monkeypatch, capsys):
+    monkeypatch.setattr("sys.argv", ["comity", "status", "--gateway", "https://[2001:db8:7::21]"])
+    with pytest.raises(SystemExit) as ended:
+        main()
+
+    assert ended.value.code == 3
+    assert re.fullmatch(r"error: .* use a host name, or add 2001:db8:7::21 to no_proxy\n", capsys.readouterr().err)
+    assert proxied == []

@@ -2,6 +2,7 @@
 
 import os
 import secrets
+import socket
 import ssl
 import threading
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ import boto3
 import botocore.session
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
+from botocore.httpsession import URLLib3Session
 from botocore.parsers import ResponseParserError
 from urllib3.exceptions import HTTPError
 
@@ -28,6 +30,7 @@ from comity._api.gateway.files.storage.settings import (
     set_default,
 )
 from comity._api.gateway.shared_storage import BucketSettings
+from comity._api.runtime.tls import Ciphers, context_without_cas, tls_context, tls_reason
 
 IDENTITY_OBJECT = "comity-identity"
 _CONFIG = Config(
@@ -55,11 +58,27 @@ def _session() -> Any:
     return boto3.session.Session(botocore_session=botocore.session.Session(variables))
 
 
-def _trusted_cas(settings: BucketSettings) -> str | bool:
-    """Return the file of the CAs to trust. On a system that has none, True selects the client's own list."""
-    if settings.ca_certificate is not None:
-        return str(settings.ca_certificate)
-    return ssl.get_default_verify_paths().cafile or True
+class _Connections(URLLib3Session):  # type: ignore[misc]
+    """Connects by the rules of `runtime.tls`. botocore's settings take only a file of CAs, and no context."""
+
+    def __init__(self, settings: BucketSettings) -> None:
+        has_tls = any(url.lower().startswith("https:") for url in (settings.endpoint, settings.proxy or ""))
+        self._context = tls_context(settings.ca_certificate, Ciphers.COMPATIBLE) if has_tls else context_without_cas()
+        super().__init__(
+            # A proxy that the environment names for other traffic must not see the files.
+            proxies=dict.fromkeys(("http", "https"), settings.proxy) if settings.proxy else {},
+            timeout=(_CONFIG.connect_timeout, _CONFIG.read_timeout),
+            socket_options=[(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)],
+        )
+
+    def _get_ssl_context(self) -> ssl.SSLContext:
+        return self._context
+
+    def _setup_proxy_ssl_context(self, proxy_url: str) -> ssl.SSLContext:
+        return self._context
+
+    def _setup_ssl_cert(self, conn: Any, url: str, verify: Any) -> None:
+        """Add none of botocore's own CAs to the context."""
 
 
 def _new_client(**arguments: Any) -> Any:
@@ -69,10 +88,8 @@ def _new_client(**arguments: Any) -> Any:
 
 
 def _config(settings: BucketSettings) -> Config:
-    # Never None: a proxy that the environment names for other traffic must not see the files.
-    proxies = dict.fromkeys(("http", "https"), settings.proxy) if settings.proxy else {}
     style: Any = settings.addressing
-    return _CONFIG.merge(Config(s3={"addressing_style": style, "payload_signing_enabled": True}, proxies=proxies))
+    return _CONFIG.merge(Config(s3={"addressing_style": style, "payload_signing_enabled": True}, proxies={}))
 
 
 def _code(error: ClientError) -> str:
@@ -123,12 +140,14 @@ class S3BlobStore:
             region_name=settings.region,
             aws_access_key_id=settings.access_key,
             aws_secret_access_key=settings.secret_key,
-            verify=_trusted_cas(settings),
             config=_config(settings),
         )
+        self._connections = connections = _Connections(settings)
+        self._client.meta.events.register_last("before-send.s3", lambda request, **_: connections.send(request))
 
     def close(self) -> None:
         self._client.close()
+        self._connections.close()
 
     def _key(self, sha256: bytes) -> str:
         return f"{self._prefix}{sha256[:1].hex()}/{sha256.hex()}"
@@ -147,7 +166,8 @@ class S3BlobStore:
                 self._breaker.close()
                 raise self._breaker.report(str(error)) from error
             except (BotoCoreError, ResponseParserError, HTTPError) as error:
-                raise self._breaker.trip(type(error).__name__) from error  # the text has the object's address
+                # The error's own text has the object's address.
+                raise self._breaker.trip(tls_reason(error) or type(error).__name__) from error
             self._breaker.reset()
 
     def _pair(self) -> None:
