@@ -9,7 +9,7 @@ SOURCES := comity docker/bundle requirements/install.py
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-all costs coverage check docs bench soak mutate chaos model-checker model fuzz bundle image generate lock release clean
+.PHONY: setup web-tools web-check web-format vendor typescript auditor demo up picture test test-changed test-all costs coverage check docs bench soak mutate chaos model-checker model fuzz bundle image generate lock release clean
 
 # $(call installed,NAMES) are the prerequisites that install requirements/NAME.txt. All locks pin the same versions, so
 # they can be added to one environment in any order.
@@ -85,6 +85,12 @@ WORKERS ?= $(if $(TESTS),3,2)
 # The cheap tests of every package. Whatever is named runs whole: make test TESTS="tests/ledger -k proof"
 test: setup
 	$(BIN)/pytest -q -n $(WORKERS) --dist worksteal $(TESTS)
+
+# The tests of the files that differ from a commit, whatever they cost: make test-changed SINCE=main
+SINCE ?= HEAD
+test-changed: setup
+	@tests=$$($(BIN)/python -m tests.selection.changed $(SINCE)) && \
+	if [ -z "$$tests" ]; then echo "no file that has tests differs from $(SINCE)"; else $(MAKE) test TESTS="$$tests"; fi
 
 # Every test, which takes hours. `.ci/run full` does this in parts, and installs their tools.
 test-all:
