@@ -1,5 +1,5 @@
 # Every command sets up what it needs: a virtual environment with pinned, hash-checked dependencies.
-# The servers need the Python of .python-version. `make auditor` also works with a later one.
+# A later Python than that of .python-version works too, but without the extra `sm2`, and so without `make bundle`.
 PYTHON ?= $(firstword $(shell command -v python$(file <.python-version)) python3)
 VENV := .venv
 BIN := $(VENV)/bin
@@ -191,12 +191,13 @@ generate: setup
 	$(BIN)/python -m tests.tools.generated --write
 
 # Pin the same version of each package in all lock files, so that they can be installed together.
-LOCK = $(BIN)/uv pip compile -q --universal --python-version $(file <.python-version) --generate-hashes --no-emit-index-url --no-annotate --no-header
+# UPGRADE=1 moves every package to its latest release.
+LOCK = $(BIN)/uv pip compile -q --universal --python-version $(file <.python-version) --generate-hashes --no-emit-index-url --no-annotate --no-header $(if $(UPGRADE),--upgrade)
 IMAGE_EXTRAS := node gateway storage pkcs11 tracing certificate bridge connect
 BUNDLE_EXTRAS := $(IMAGE_EXTRAS) tables sm2
 AS_TESTED := --constraint requirements/dev.txt
 lock: setup
-	$(LOCK) --all-extras pyproject.toml -o requirements/dev.txt
+	$(LOCK) --extra dev pyproject.toml -o requirements/dev.txt
 	$(LOCK) $(AS_TESTED) --extra node --extra gateway pyproject.toml -o requirements/node.txt
 	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) --extra node --extra gateway --extra certificate pyproject.toml - -o requirements/demo.txt
 	echo 'uv>=0.11' | $(LOCK) $(AS_TESTED) - -o requirements/uv.txt
@@ -208,5 +209,6 @@ lock: setup
 	echo 'python-pkcs11>=0.10' | $(LOCK) $(AS_TESTED) - -o requirements/pkcs11.txt
 	$(LOCK) $(AS_TESTED) --extra tracing pyproject.toml -o requirements/tracing.txt
 	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) - -o requirements/build.txt
+	echo 'setuptools>=80' | $(LOCK) $(AS_TESTED) - -o requirements/setuptools.txt
 	printf '%s\n' 'mkdocs>=1.6,<2' 'mkdocs-material>=9.7' 'mkdocstrings-python>=2.0' ruff | $(LOCK) $(AS_TESTED) --fork-strategy fewest - -o requirements/docs.txt
 	echo 'atheris>=3.1' | $(LOCK) - -o requirements/fuzz.txt

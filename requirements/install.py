@@ -4,6 +4,8 @@ It uses uv, which is many times faster than pip. pip fetches uv once, by the has
 settings, so those that say where packages come from are translated for it. Where they cannot be, or uv fails, pip
 installs the same files. A file with the wrong hash fails the install with either.
 
+plyvel has no wheel, so a lock that names it needs a compiler and headers. On Debian, what is missing is installed first.
+
 This runs before anything is installed, so it uses only the standard library. An older Python must be able to parse it,
 to say that it is too old.
 """
@@ -17,15 +19,18 @@ import fcntl
 import hashlib
 import os
 import re
+import shlex
+import shutil
 import subprocess
 import sys
 import sysconfig
 import zipfile
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 _ROOT = Path(__file__).resolve().parent.parent
-# The oldest supported Python, and the last for which the locked binding of LevelDB has wheels.
+# The oldest supported Python.
 _PYTHON = (3, 14)
 # The top-level folders to which `comity` has symbolic links.
 LINKED_PACKAGES = ("api", "consensus", "contracts", "ledger", "nodes")
@@ -66,6 +71,19 @@ _SETTING_ALIASES = {"default-timeout": "timeout", "pypi-url": "index-url"}
 _TRUE = ("1", "on", "t", "true", "y", "yes")
 _HASH_MISMATCH = re.compile(r"Hash mismatch|DO NOT MATCH THE HASHES")
 _CREDENTIALS = re.compile(r"(?<=://)[^/\s]*@")
+_BUILD_SETTINGS = "import sysconfig as s; print(s.get_config_var('CXX'), s.get_config_var('INCLUDEPY'), sep='\\n')"
+
+
+class _Prerequisite(NamedTuple):
+    """Something that compiling plyvel needs, and its packages."""
+
+    name: str
+    debian: str
+    fedora: str
+
+
+_COMPILER = _Prerequisite("a C++ compiler", "g++", "gcc-c++")
+_LEVELDB = _Prerequisite("LevelDB's headers", "libleveldb-dev", "leveldb-devel")
 
 
 class _InstallFailed(Exception):
@@ -229,14 +247,83 @@ def _install(environment: Path, steps: Sequence[Sequence[str]]) -> None:
             _pip_install(environment, arguments)
 
 
-def _unsupported(version: tuple[int, ...], locks: Sequence[str]) -> str | None:
-    """Say why this Python cannot install these locks. Without a wheel of LevelDB, a compiler would fail much later."""
-    needs_leveldb = any(re.search(r"(?m)^plyvel", Path(lock).read_text(encoding="utf-8")) for lock in locks)
-    if version == _PYTHON or (version > _PYTHON and not needs_leveldb):
+def _needs_plyvel(locks: Sequence[str]) -> bool:
+    return any(re.search(r"(?m)^plyvel==", Path(lock).read_text(encoding="utf-8")) for lock in locks)
+
+
+def _succeeds(command: Sequence[str | Path], text: str = "") -> bool:
+    try:
+        return subprocess.run(command, input=text.encode(), capture_output=True, check=False).returncode == 0
+    except FileNotFoundError:
+        return False
+
+
+def _missing_prerequisites(environment: Path) -> list[_Prerequisite]:
+    """Return what this machine lacks to compile plyvel for the environment's Python, unless that has it already."""
+    python = environment / "bin/python"
+    if _succeeds([python, "-I", "-c", "import plyvel"]):
+        return []
+    command = [str(python) if python.exists() else sys.executable, "-c", _BUILD_SETTINGS]
+    default_compiler, headers = subprocess.check_output(command, text=True).splitlines()
+    # The compiler is asked, because only it knows all the folders that it searches.
+    compiler = shlex.split(os.environ.get("CXX") or default_compiler)
+    flags = shlex.split(" ".join(os.environ.get(name, "") for name in ("CPPFLAGS", "CXXFLAGS")))
+    preprocess = [*compiler, *flags, "-E", "-x", "c++", "-"]
+    if _succeeds(preprocess):
+        missing = [] if _succeeds(preprocess, "#include <leveldb/db.h>\n") else [_LEVELDB]
+    else:
+        missing = [_COMPILER] if os.path.exists("/usr/include/leveldb/db.h") else [_COMPILER, _LEVELDB]
+    if not os.path.exists(os.path.join(headers, "Python.h")):
+        name = "python{}.{}".format(*_python_version(environment))
+        if not headers.startswith("/usr/include/"):
+            raise _InstallFailed(f"{headers} has no Python.h, which plyvel needs. Use a {name} that has its headers.")
+        missing.append(_Prerequisite("Python's headers", f"{name}-dev", f"{name}-devel"))
+    return missing
+
+
+def _install_prerequisites(environment: Path) -> None:
+    """Install with apt-get what compiling plyvel needs. Anybody but root is asked first."""
+    missing = _missing_prerequisites(environment)
+    if not missing:
+        return
+    names = " and ".join(each.name for each in missing)
+    sys.stderr.write(f"plyvel, the binding of LevelDB, is compiled here, and this machine lacks {names}.\n")
+    packages = [each.debian for each in missing]
+    if not shutil.which("apt-get"):
+        raise _InstallFailed(
+            f"Install your system's packages, and run this again. Debian's are {' '.join(packages)}, "
+            f"and Fedora's are {' '.join(each.fedora for each in missing)}."
+        )
+    sudo = [] if os.geteuid() == 0 else ["sudo"]
+    update = [*sudo, "apt-get", "update", "-qq"]
+    install = [*sudo, "apt-get", "install", "-y", "-qq", "--no-install-recommends", *packages]
+    line = f"{shlex.join(update)} && {shlex.join(install)}"
+    if sudo and not shutil.which("sudo"):
+        raise _InstallFailed(f"Run this as root, and then try again:\n  {line.replace('sudo ', '')}")
+    if sudo and not (sys.stdin.isatty() and _agrees(f"  {line}\nRun this now?")):
+        raise _InstallFailed(f"Run this, and then try again:\n  {line}")
+    sys.stderr.write(f"Installing {' '.join(packages)} with apt-get.\n")
+    # One unreachable source fails the update, although the others may have the packages.
+    with contextlib.suppress(_InstallFailed):
+        _run(update)
+    _run(install, {**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
+    if missing := _missing_prerequisites(environment):
+        names = " and ".join(each.name for each in missing)
+        raise _InstallFailed(f"The build still cannot find {names}. Name the system's compiler, as in CXX=/usr/bin/g++")
+
+
+def _agrees(question: str) -> bool:
+    sys.stderr.write(f"{question} [y/N] ")
+    sys.stderr.flush()
+    return sys.stdin.readline().strip().lower() in ("y", "yes")
+
+
+def _unsupported(version: tuple[int, ...]) -> str | None:
+    if version >= _PYTHON:
         return None
     wanted = ".".join(map(str, _PYTHON))
-    needs = f"Comity's servers need Python {wanted}" if needs_leveldb else f"Comity needs Python {wanted} or later"
-    return f"{needs}, got {version[0]}.{version[1]}. Name it, as in `make demo PYTHON=python{wanted}`"
+    got = f"got {version[0]}.{version[1]}"
+    return f"Comity needs Python {wanted} or later, {got}. Name it, as in `make demo PYTHON=python{wanted}`"
 
 
 def _python_version(environment: Path) -> tuple[int, ...]:
@@ -254,10 +341,14 @@ def _main() -> None:
     parser.add_argument("locks", nargs="+", metavar="lock", help="a requirements file with hashes")
     parser.add_argument("--checkout", choices=("editable", "copy"), help="also install Comity from this checkout")
     arguments = parser.parse_args()
-    if reason := _unsupported(_python_version(arguments.environment), arguments.locks):
+    if reason := _unsupported(_python_version(arguments.environment)):
         stale = f". First remove {arguments.environment}" if arguments.environment.exists() else ""
         sys.exit(f"error: {reason}{stale}")
     steps = [["--require-hashes", *(f"--requirement={lock}" for lock in arguments.locks)]]
+    if needs_plyvel := _needs_plyvel(arguments.locks):
+        # An isolated build would fetch the newest setuptools, and check no hash.
+        steps[0].append("--no-build-isolation")
+        steps.insert(0, ["--require-hashes", f"--requirement={_ROOT / 'requirements/setuptools.txt'}"])
     environment, editable = arguments.environment.absolute(), arguments.checkout == "editable"
     if arguments.checkout:
         steps.append(["--no-deps", "--no-build-isolation", *(["--editable"] if editable else []), str(_ROOT)])
@@ -266,6 +357,8 @@ def _main() -> None:
             fcntl.flock(script, fcntl.LOCK_EX)  # `make -j` may run several installs at once
             if arguments.checkout:
                 restore_links(_ROOT)
+            if needs_plyvel:
+                _install_prerequisites(environment)
             _create_environment(environment)
             with _compiling_checkout(environment) if editable else contextlib.nullcontext():
                 _install(environment, steps)

@@ -61,7 +61,7 @@ _MODULES_OF_CLIENT: Final = ("httpx", "jwt")
 _MODULES_OF_NODE: Final = (
     "google",
     "grpc",
-    "plyvel_next",
+    "plyvel",
     "prometheus_client",
     "structlog",
     "uvloop",

@@ -75,7 +75,7 @@ VERSIONS_OF: Final = (
     "fastapi",
     "grpcio",
     "httpx",
-    "plyvel-next",
+    "plyvel",
     "pynacl",
     "uvicorn",
 )

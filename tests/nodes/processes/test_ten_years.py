@@ -32,7 +32,7 @@ KZ, CN = "kz-kgd", "cn-gacc"
 OFFICER = "kz-kgd/officer"
 # The auditor's install has none of these.
 LIGHT = (
-    "import sys; sys.modules.update(dict.fromkeys(['grpc', 'fastapi', 'httpx', 'plyvel_next', 'jwt'])); "
+    "import sys; sys.modules.update(dict.fromkeys(['grpc', 'fastapi', 'httpx', 'plyvel', 'jwt'])); "
     "from comity._nodes.cli import main; main()"
 )
 

@@ -10,7 +10,7 @@ from tests.support.waiting import PATIENCE_S
 ABSENT = (
     "grpc",
     "google.protobuf",
-    "plyvel_next",
+    "plyvel",
     "fastapi",
     "uvicorn",
     "starlette",

@@ -6,14 +6,14 @@ from pathlib import Path
 
 # The `python` of an installation of the earlier release, to run that with its own Python and libraries instead.
 RELEASE_PYTHON = os.environ.get("COMITY_RELEASE_PYTHON", "")
-_PLYVEL = "import sys, plyvel_next\nsys.modules[__name__] = plyvel_next\n"
+_PLYVEL_NEXT = "import sys, plyvel\nsys.modules[__name__] = plyvel\n"
 
 
 def unpack_sources(archive: tarfile.TarFile, to: Path) -> None:
     archive.extractall(to)
     if RELEASE_PYTHON:
         return
-    # The first releases know the binding of LevelDB only by its original name.
-    (to / "plyvel.py").write_text(_PLYVEL)
-    (to / "plyvel-0.dist-info").mkdir(exist_ok=True)  # their demos report its version
-    (to / "plyvel-0.dist-info/METADATA").write_text("Name: plyvel\nVersion: 0\n")
+    # Release 0.14.0 knows the binding of LevelDB only by the name of a fork.
+    (to / "plyvel_next.py").write_text(_PLYVEL_NEXT)
+    (to / "plyvel_next-0.dist-info").mkdir(exist_ok=True)  # its demo reports its version
+    (to / "plyvel_next-0.dist-info/METADATA").write_text("Name: plyvel-next\nVersion: 0\n")
