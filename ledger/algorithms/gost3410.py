@@ -154,6 +154,14 @@ class Signer:
                 return s.to_bytes(64, "big") + r.to_bytes(64, "big")
 
 
+def missing_library() -> str | None:
+    """Return what to do so that secret keys are not used in plain Python, or None if Botan works.
+
+    Raises Misuse if COMITY_BOTAN_LIBRARY names something that cannot be loaded.
+    """
+    return _REMEDY if _load_botan() is None else None
+
+
 def _is_secret(secret: bytes) -> bool:
     return len(secret) == SECRET_BYTES and 0 < int.from_bytes(secret, "little") < CURVE.order
 

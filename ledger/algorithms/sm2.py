@@ -7,6 +7,7 @@ SM2 is used for cosignatures only, not for statements, encryption or key agreeme
 """
 
 import secrets
+import sys
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -24,6 +25,7 @@ SECRET_BYTES = 32
 PUBLIC_KEY_BYTES = 64
 SIGNATURE_BYTES = 64
 IDENTITY = b"1234567812345678"
+_LAST_PYTHON_OF_GMSSL = (3, 14)
 _P = 0xFFFFFFFEFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFF00000000FFFFFFFFFFFFFFFF
 CURVE = Curve(
     p=_P,
@@ -88,7 +90,7 @@ class Signer:
         self._secret = secret
         self._gmssl = _load_gmssl()
         if self._gmssl is None:
-            warn_of_plain_python(NAME, install_command("sm2"))
+            warn_of_plain_python(NAME, _remedy())
             point = CURVE.multiple(_number(secret)) or (0, 0)
         else:
             point = _recover_public_key(partial(self._gmssl.sm2_sign_sm3_digest, secret))
@@ -146,6 +148,17 @@ class Signer:
 
 def _is_secret(secret: bytes) -> bool:
     return len(secret) == SECRET_BYTES and 0 < _number(secret) < CURVE.order - 1
+
+
+def missing_library() -> str | None:
+    """Return what to do so that secret keys are not used in plain Python, or None if GmSSL is installed."""
+    return _remedy() if _load_gmssl() is None else None
+
+
+def _remedy() -> str:
+    if sys.version_info[:2] > _LAST_PYTHON_OF_GMSSL:
+        return "install the bundle, or the extra `sm2` on Python 3.14, because gmssl-pyx has no build for a later one"
+    return f"run {install_command('sm2')}"
 
 
 def _load_gmssl() -> Any:

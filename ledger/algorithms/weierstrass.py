@@ -4,8 +4,8 @@
 
 `multiple` performs the same steps for every scalar, and blinds the scalar with a random multiple of the order. It is
 still not constant-time, because Python's integers are not: an attacker who can time this process while it signs may
-learn the key. So it is only the fallback for machines without a native library. The pure-Python signing packages are
-unmaintained, or advise against their own use. Verification uses no secret.
+learn the key. So it is only the fallback for commands on machines without a native library, and validators refuse it.
+The pure-Python signing packages are unmaintained, or advise against their own use. Verification uses no secret.
 """
 
 import secrets

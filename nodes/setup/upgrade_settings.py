@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from comity._api.runtime.name_lookup import is_ip_address
 from comity._ledger.paths import exists, matching
-from comity._nodes.config import ConfigError
+from comity._nodes.config import ConfigError, ValidatorConfig
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program, load_installation
 from comity._nodes.config.table import parse_address, read_config
 from comity._nodes.setup.installation import programs
@@ -22,6 +22,7 @@ from comity._nodes.setup.installation.history import ADOPTED
 from comity._nodes.setup.installation.settings import fault_in, merged_file, reader_of, with_defaults
 from comity._nodes.setup.outdated_settings import outdated_gateway_settings
 from comity._nodes.setup.upgrade_plan import SettingChange
+from comity._nodes.validator.membership.signing_libraries import missing_libraries
 
 if TYPE_CHECKING:
     from comity._api.bridge.config import LaneConfig
@@ -145,6 +146,11 @@ def _connector(config: ConnectorConfig, stated: Stated) -> Iterator[_Advice]:
         )
 
 
+def _validator(config: ValidatorConfig, _stated: Stated) -> Iterator[_Advice]:
+    for fault in missing_libraries(config):
+        yield _Advice(f"it no longer starts with what is installed here. {fault}")
+
+
 def _gateway(config: GatewayConfig, _stated: Stated) -> Iterator[_Advice]:
     if config.unbound_tokens:
         yield _Advice(
@@ -167,7 +173,7 @@ _GATEWAY = _FileKind("gateway", frozenset({"validators"}), _gateway)
 _KINDS = (
     _FileKind("lane", frozenset({"lane"}), _lane),
     _FileKind("connect", frozenset({"in", "out", "routine", "tables"}), _connector),
-    _FileKind("validator", frozenset({"genesis"})),
+    _FileKind("validator", frozenset({"genesis"}), _validator),
     _GATEWAY,
 )
 _FLEET = _FileKind("fleet", frozenset())
@@ -208,3 +214,6 @@ def _installed_program(
                 (draft / file).write_bytes(content)
         (draft / name).write_bytes(merged_file(b"", settings, {}, source))
         yield from _program(kind, draft / name, source)
+    if kind.stem == "validator" and settings.get("keys", {}).keys() & {"sm2", "gost"}:
+        advice = f"its national keys need libraries on the machine {program.machine}, so ask for the plan there too"
+        yield SettingChange(source, f"{advice}, with {name}.")

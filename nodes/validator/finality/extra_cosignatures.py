@@ -22,7 +22,9 @@ There are three kinds ([reasons](docs/contribute/design.md#extra-cosignatures)):
 - ML-DSA-44, in case Ed25519 is broken. Two such cosigners add up to 22 MB a day.
 - SM2 or GOST R 34.10-2012, where national law requires them. They sign only checkpoints, and never a participant's
   statement. Install the extra `sm2` for SM2, and Botan for GOST (Debian: `libbotan-2-19`, or set
-  `COMITY_BOTAN_LIBRARY`). Otherwise signing uses plain Python, with a warning about timing leaks.
+  `COMITY_BOTAN_LIBRARY`). The bundle has the extra, but not Botan. Without its library, a key would be used in plain
+  Python, whose timing can reveal it. So a validator refuses to start, `comity upgrade plan` names what to install, and
+  the command that creates the key warns.
 - Outside witnesses, so that even both authorities together cannot rewrite the ledger. These are third parties' servers,
   which cosign a checkpoint only if it extends the last one that they saw. Give their operators the ledger's name (its
   origin), and the public key from the `log` line of your policy file.

@@ -33,6 +33,7 @@ from comity._ledger.tlog.trust.history import KeyHistory
 from comity._nodes.config import ConfigError, ValidatorConfig
 from comity._nodes.validator.membership.member_policy import extra_cosigners
 from comity._nodes.validator.membership.roster import Roster, configuration_of
+from comity._nodes.validator.membership.signing_libraries import missing_libraries
 from comity._nodes.validator.transport.certificates import certificates_by_sha256
 
 MAX_FILE_BYTES = 1024 * 1024
@@ -201,6 +202,9 @@ def _further(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy | None, 
                     f"{config.path}: keys.{name}: expected a [further] table with it, if only an empty one"
                 )
         return None, ()
+    # Reading a key already computes with its secret.
+    if faults := "; ".join(missing_libraries(config)):
+        raise ConfigError(f"{config.path}: {faults}")
     policy = None if config.further.policy is None else _further_policy(config.further.policy, genesis)
     keys = []
     for file, kind in files.values():

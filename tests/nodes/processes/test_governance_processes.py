@@ -13,6 +13,7 @@ from click.testing import Result
 
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from tests.support.commands import run_command
+from tests.support.ledger.signing_libraries import skip_without_library
 from tests.support.manual.documented_commands import processes, start_nodes
 from tests.support.manual.operator_guides import Operator
 
@@ -80,6 +81,7 @@ def comity(arguments: list[str]) -> Result:
 def test_the_archive_across_joint_decisions_passes_the_audit(
     tmp_path: Path, processes: list[subprocess.Popen[bytes]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    skip_without_library("gost", "sm2")
     monkeypatch.chdir(tmp_path)
     operator = Operator(tmp_path, processes)
     operator.run(NETWORK)

@@ -5,11 +5,13 @@ from pathlib import Path
 
 import pytest
 
+from comity._ledger.algorithms import gost3410, sm2
 from comity._nodes.config import ConfigError
 from comity._nodes.setup.upgrade_settings import changes_in
 from tests.nodes.setup.installation.desk_support import FILE, contents, founded_desk
 from tests.support.commands import run_command
 from tests.support.harnesses.validator_processes import make_network, make_older_network
+from tests.support.ledger.signing_libraries import hide_libraries
 
 ORIGIN = "a.example/b"
 HEAD = 'gateway = "http://127.0.0.1:1"\npolicy = "t"\nkey = "k"\ndata = "data"\n'
@@ -137,3 +139,32 @@ def test_the_plan_says_so_if_only_a_machine_has_a_programs_whole_file():
     changes = {each.source: each.text for each in changes_in(FILE, ORIGIN)}
 
     assert "only the machine post has its whole file" in changes["ru-fts.toml: lanes.exit"]
+
+
+@pytest.mark.parametrize(("algorithm", "module"), [("sm2", sm2), ("gost", gost3410)])
+def test_a_validators_missing_library_comes_first_until_it_is_installed(tmp_path, monkeypatch, algorithm, module):
+    config = make_network(tmp_path / "net").network.validators[0].config
+    config.with_name("national.key").touch(0o600)
+    config.write_text(config.read_text().replace("[keys]", f'[keys]\n{algorithm} = "national.key"') + "[further]\n")
+    hide_libraries(monkeypatch)
+
+    (change,) = changes_in(config, ORIGIN)
+
+    assert change.comes_first
+    assert module.missing_library() in change.text
+    monkeypatch.setattr(module, "missing_library", lambda: None)
+    assert changes_in(config, ORIGIN) == []
+
+
+@pytest.mark.usefixtures("desk")
+def test_an_installation_is_told_which_validator_lacks_a_library_and_where_else_to_ask(monkeypatch):
+    config = Path("ru-fts/validators/ru-fts-2/validator.toml")
+    config.with_name("gost.key").touch(0o600)
+    config.write_text(config.read_text().replace("[keys]", '[keys]\ngost = "gost.key"') + "[further]\n")
+    hide_libraries(monkeypatch)
+
+    lacking, elsewhere = (each for each in changes_in(FILE, ORIGIN) if ": validators." in each.source)
+
+    assert (lacking.source, lacking.comes_first) == ("ru-fts.toml: validators.ru-fts-2", True)
+    assert "libbotan-2-19" in lacking.text
+    assert ("on the machine region" in elsewhere.text, elsewhere.comes_first) == (True, False)

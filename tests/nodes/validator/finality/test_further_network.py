@@ -34,6 +34,7 @@ from tests.nodes.validator.finality.extra_cosignatures_support import (
 )
 from tests.support.commands import run_command
 from tests.support.harnesses.toy_chain import ToyChain
+from tests.support.ledger.signing_libraries import skip_without_library
 from tests.support.waiting import PATIENCE_S
 
 NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1")
@@ -95,6 +96,7 @@ def test_a_key_made_by_the_command_is_read_and_guarded(folder: Path) -> None:
 
 @pytest.mark.parametrize(("alg", "name"), [("sm2", "SM2"), ("gost", "GOST R 34.10-2012")])
 def test_a_national_key_can_be_added_next_to_the_first(folder: Path, alg: str, name: str) -> None:
+    skip_without_library(alg)
     prepared(folder)
     config = folder / "validator.toml"
     made = run_command("validator", "further-key", str(config), "--alg", alg)

@@ -38,6 +38,7 @@ from tests.support.harnesses.validator_processes import (
     until,
     wait_ready,
 )
+from tests.support.ledger.signing_libraries import skip_without_library
 from tests.support.nodes.light_install import run_light
 from tests.support.nodes.witness import VKEY, WITNESS_SOURCES, signer_key
 from tests.support.waiting import PATIENCE_S
@@ -284,6 +285,7 @@ def note_of(proof: bytes) -> bytes:
 async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_and_nothing_less(
     tmp_path: Path, witness: Witness
 ) -> None:
+    skip_without_library(*NATIONAL.values())
     border = WitnessedBorder(tmp_path, witness)
     async with running(border) as gateways:
         first = await border.crossing(gateways["kz-kgd"], "first")

@@ -6,11 +6,14 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity._ledger.algorithms import botan, gost3410, sm2
+from comity._ledger.algorithms.weierstrass import Curve
 from comity._ledger.tlog.cosignature import MlDsaCosigner
 from comity._ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, VerifierKey, format_vkey
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.config import ConfigError, load_validator_config
+from comity._nodes.config.validator import ExtraCosignatureSettings
 from comity._nodes.validator.membership import identity as loading
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.membership.member_policy import policy_of_members
@@ -18,6 +21,8 @@ from comity._nodes.validator.transport.certificates import certificate_sha256
 from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.membership.roster_support import Log
 from tests.support.harnesses.validator_processes import make_older_network
+from tests.support.ledger.cosignature_national import GOST_KEY, SM2_KEY
+from tests.support.ledger.signing_libraries import hide_libraries
 
 
 @pytest.fixture(scope="module")
@@ -175,3 +180,31 @@ def test_our_extra_key_must_be_in_the_policy_of_extra_cosigners_if_there_is_one(
 def test_only_an_authority_has_a_policy(operators):
     with pytest.raises(ConfigError, match="is not an authority"):
         policy_of_members(operators.genesis, "un", [])
+
+
+def test_national_keys_without_their_libraries_are_refused_before_a_secret_is_used(ours, file_with, monkeypatch):
+    keys = {"sm2_key": file_with(SM2_KEY.to_pem()), "gost_key": file_with(GOST_KEY.to_pem())}
+    hide_libraries(monkeypatch)
+    monkeypatch.delattr(Curve, "multiple")
+
+    refused = refusal(ours, further=ExtraCosignatureSettings(), **keys)
+
+    assert "keys.sm2" in refused
+    assert sm2.missing_library() in refused
+    assert "keys.gost" in refused
+    assert "libbotan-2-19" in refused
+    assert load(ours, further=ExtraCosignatureSettings()).further_keys == ()
+
+
+@pytest.mark.parametrize(("minor", "remedy"), [(14, "-m pip install"), (15, "on Python 3.14")])
+def test_the_remedy_for_sm2_is_one_that_works_on_this_python(monkeypatch, minor, remedy):
+    hide_libraries(monkeypatch)
+    monkeypatch.setattr(sm2, "sys", SimpleNamespace(version_info=(3, minor, 0)))
+    assert remedy in sm2.missing_library()
+
+
+def test_a_named_botan_that_cannot_be_loaded_is_refused(ours, tmp_path, monkeypatch):
+    monkeypatch.setenv(botan.LIBRARY_VARIABLE, str(tmp_path / "absent.so"))
+    monkeypatch.setattr(botan, "load", botan.load.__wrapped__)
+    monkeypatch.setattr(gost3410, "_load_botan", gost3410._load_botan.__wrapped__)
+    assert "absent.so" in refusal(ours, further=ExtraCosignatureSettings(), gost_key=tmp_path / "gost.key")
