@@ -12,11 +12,13 @@ import ssl
 import subprocess
 import sys
 import threading
+import tomllib
 import zipfile
 from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
+from packaging.requirements import Requirement
 from uv import find_uv_bin
 
 from comity._nodes.validator.transport import certificates
@@ -245,11 +247,33 @@ def test_make_demo_replaces_only_its_own_folder(options, is_default):
     assert (f"demo {options} --help" in plan.partition("rm ")[0]) == is_default
 
 
-@pytest.mark.parametrize(("minor", "audits", "serves"), [(13, False, False), (14, True, True), (15, True, False)])
-def test_a_python_without_a_wheel_of_leveldb_can_only_audit(minor, audits, serves):
+@pytest.mark.parametrize(("minor", "is_supported"), [(13, False), (14, True), (15, True)])
+def test_every_python_from_the_oldest_on_is_accepted(minor, is_supported):
     unsupported = runpy.run_path(str(ROOT / "requirements/install.py"))["_unsupported"]
-    found = [unsupported((3, minor), [ROOT / f"requirements/{name}.txt"]) is None for name in ("auditor", "demo")]
-    assert found == [audits, serves]
+    assert (unsupported((3, minor)) is None) == is_supported
+
+
+def test_python_3_15_gets_no_gmssl_from_the_locks_and_no_empty_extra_sm2():
+    (line,) = (each for each in (ROOT / "requirements/dev.txt").read_text().splitlines() if each.startswith("gmssl"))
+    marker = Requirement(line.removesuffix("\\")).marker
+    assert [marker.evaluate({"python_full_version": each}) for each in ("3.14.0", "3.15.0")] == [True, False]
+    extras = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["optional-dependencies"]
+    assert [Requirement(each).marker for each in extras["sm2"]] == [None]
+
+
+def test_plyvel_is_built_only_with_the_setuptools_of_the_lock(checkout, tmp_path):
+    runpy.run_path(str(ROOT / "requirements/install.py"))["_create_environment"](tmp_path / "env")
+    (packages,) = tmp_path.glob("env/lib/*/site-packages")
+    (packages / "plyvel.py").touch()  # so that this machine's compiler is not looked for
+    (tmp_path / "sample.txt").write_text(publish(checkout.index, "plyvel", {"built.py": ""}))
+    (tmp_path / "requirements/setuptools.txt").write_text(publish(checkout.index, "setuptools", {"pinned.py": ""}))
+    (tmp_path / "requirements/uv.txt").write_text(checkout.publish_uv(f'#!/bin/sh\necho "$@" >>{tmp_path}/calls\n'))
+
+    assert checkout.install(PIP_INDEX_URL=f"http://{checkout.serve()}").returncode == 0
+
+    first, second = (tmp_path / "calls").read_text().splitlines()
+    assert first.endswith(f"--require-hashes --requirement={tmp_path}/requirements/setuptools.txt")
+    assert second.endswith("--require-hashes --requirement=sample.txt --no-build-isolation")
 
 
 def test_every_file_names_the_same_python():
@@ -260,11 +284,11 @@ def test_every_file_names_the_same_python():
 
 
 def test_an_unsupported_python_is_refused_before_anything_is_installed(tmp_path):
-    (tmp_path / "pyvenv.cfg").write_text("version = 3.15.0\n")
+    (tmp_path / "pyvenv.cfg").write_text("version = 3.13.0\n")
     command = [sys.executable, "requirements/install.py", tmp_path, "requirements/demo.txt"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=PATIENCE_S)
     assert (done.returncode, os.listdir(tmp_path)) == (1, ["pyvenv.cfg"])
-    assert "need Python 3.14" in done.stderr
+    assert "needs Python 3.14" in done.stderr
 
 
 @pytest.fixture
