@@ -1,6 +1,6 @@
 # Every command sets up what it needs: a virtual environment with pinned, hash-checked dependencies.
 # A later Python than that of .python-version works too, but without the extra `sm2`, and so without `make bundle`.
-PYTHON ?= $(firstword $(shell command -v python$(file <.python-version)) python3)
+PYTHON ?= $(firstword $(shell command -v python$(file <.python-version) || command -v python3.15) python3)
 VENV := .venv
 BIN := $(VENV)/bin
 INSTALL := $(PYTHON) requirements/install.py
@@ -122,7 +122,7 @@ docs: $(call installed,demo docs)
 	NO_MKDOCS_2_WARNING=1 $(BIN)/python -m mkdocs build --strict
 	@echo "open build/site/index.html"
 
-# Everything that a machine without internet needs, in build/bundle.
+# Everything that a machine without internet needs, in build/bundle. Building it needs Debian and micromamba.
 bundle: setup
 	$(BIN)/python docker/bundle/build.py $(BUNDLE)
 

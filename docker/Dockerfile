@@ -6,12 +6,22 @@ ARG PYTHON=3.14-slim-bookworm
 
 FROM python:${PYTHON} AS build
 WORKDIR /src
-COPY requirements/image.txt requirements/image.txt
-RUN python -m venv /opt/comity \
-    && /opt/comity/bin/pip install --no-cache-dir --require-hashes -r requirements/image.txt
+# plyvel has no wheel, so this stage compiles it from its hashed source, with the pinned setuptools.
+# Debian keeps only the current version of a package, so a pinned one would fail after each security update.
+# hadolint ignore=DL3008
+RUN apt-get update -qq \
+    && apt-get install -y -qq --no-install-recommends g++ libleveldb-dev \
+    && rm -rf /var/lib/apt/lists/*
 COPY requirements/build.txt requirements/build.txt
+COPY requirements/setuptools.txt requirements/setuptools.txt
 RUN python -m venv /opt/build \
-    && /opt/build/bin/pip install --no-cache-dir --require-hashes -r requirements/build.txt
+    && /opt/build/bin/pip install --no-cache-dir --require-hashes -r requirements/build.txt -r requirements/setuptools.txt
+COPY requirements/image.txt requirements/image.txt
+RUN /opt/build/bin/pip wheel --no-cache-dir --no-build-isolation --only-binary :all: --no-binary plyvel \
+        --require-hashes -r requirements/image.txt --wheel-dir /dependencies \
+    && python -m venv /opt/comity \
+    && /opt/comity/bin/pip install --no-cache-dir --no-index --no-deps /dependencies/*.whl \
+    && rm -r /dependencies
 COPY pyproject.toml README.md ./
 COPY comity comity
 COPY ledger ledger
@@ -29,6 +39,10 @@ RUN /opt/build/bin/pip wheel --no-cache-dir --no-deps --no-build-isolation --whe
 FROM python:${PYTHON}
 LABEL org.opencontainers.image.title="comity" \
       org.opencontainers.image.description="Validator and gateway of the Comity ledger"
+# hadolint ignore=DL3008
+RUN apt-get update -qq \
+    && apt-get install -y -qq --no-install-recommends libleveldb1d \
+    && rm -rf /var/lib/apt/lists/*
 # A fixed UID and GID, so that volumes can be assigned to them and a cluster can enforce them.
 RUN groupadd --gid 10001 comity \
     && useradd --uid 10001 --gid 10001 --no-create-home --shell /usr/sbin/nologin comity

@@ -2,13 +2,13 @@
 # Builds the image `comity` and runs the short demo in it.
 #
 # Uses Docker or Podman if one is running. Otherwise it needs root, buildah, debootstrap and micromamba,
-# but no container registry: the base image is Debian 12 with conda-forge's Python and the pinned wheels.
+# but no container registry: the base image is Debian 12 with conda-forge's Python and the packages to install.
 # That base is for this test; it is cached in build/image. MIRROR selects a Debian mirror.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# Fails if an extra that the image promises is missing.
-EXTRAS='import pkcs11, opentelemetry.sdk.trace, reportlab, segno'
+# Fails if an extra that the image promises is missing, or if the compiler has left the build stage.
+EXTRAS='import pkcs11, opentelemetry.sdk.trace, reportlab, segno, shutil; assert not shutil.which("g++")'
 VERSION=$(<.python-version)
 DEMO=(demo --short --out /tmp/demo)
 
@@ -30,8 +30,7 @@ prepare_base() {
         rm -rf "$root.conda"
         touch "$root.complete"
     fi
-    python3 -m pip download --quiet --disable-pip-version-check --require-hashes --only-binary :all: \
-        --python-version "$VERSION" --dest "$root/opt/wheels" -r requirements/image.txt -r requirements/build.txt
+    docker/offline-base.sh "$root"
 }
 
 with_buildah() {
@@ -47,8 +46,7 @@ with_buildah() {
 
     container=$("${buildah[@]}" from scratch)
     "${buildah[@]}" add --quiet "$container" "$work/debian" /
-    "${buildah[@]}" config --env PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-        --env PIP_NO_INDEX=1 --env PIP_FIND_LINKS=/opt/wheels "$container"
+    "${buildah[@]}" config --env PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
     "${buildah[@]}" commit --quiet --rm "$container" python:local >/dev/null
 
     "${buildah[@]}" build --pull-never --build-arg PYTHON=local -f docker/Dockerfile -t comity .

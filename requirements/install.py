@@ -4,7 +4,7 @@ It uses uv, which is many times faster than pip. pip fetches uv once, by the has
 settings, so those that say where packages come from are translated for it. Where they cannot be, or uv fails, pip
 installs the same files. A file with the wrong hash fails the install with either.
 
-plyvel has no wheel, so a lock that names it needs a compiler and headers. On Debian, what is missing is installed first.
+plyvel has no wheel, so a lock that names it needs a compiler and headers. On Debian, missing ones are installed first.
 
 This runs before anything is installed, so it uses only the standard library. An older Python must be able to parse it,
 to say that it is too old.

@@ -134,12 +134,10 @@ def add_images(root):
     """Put the stand-in into the guest. Return the script that gives it the names of the four images."""
     image = WORK / "image"
     shell(f"rm -rf {image}; cp -al {_stand_in()} {image}")
-    write(image / "etc/pip.conf", "[global]\nno-index = true\nfind-links = /opt/wheels\n")
     write(image / "etc/nginx/nginx.conf", _NGINX)
     write(image / "opt/servers/bin/start-postgres", _POSTGRES, 0o755)
     shell(f"""
-        {sys.executable} -m pip download -q --require-hashes --only-binary :all: --python-version 3.14 \
-            --dest {image}/opt/wheels -r requirements/image.txt -r requirements/build.txt
+        docker/offline-base.sh {image}
         tar -cf {root}/srv/stand-in.tar -C {image} .""")
     base = "python:3.14-slim-bookworm"
     lines = [f"docker import -c 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin LANG=C.UTF-8' /srv/stand-in.tar {base}"]
@@ -154,12 +152,9 @@ def add_images(root):
 def add_program(root):
     """Install the offline bundle as /opt/comity. That runs on this machine, where it is many times faster."""
     shell(f"""
-        cp -a {_stand_in()}/usr/local/. {root}/usr/local
         {sys.executable} docker/bundle/build.py --out {root}/srv/bundle
         tar -xf {root}/srv/bundle/*.tar -C {root}/srv/bundle --strip-components 1
-        export PATH=/usr/local/bin:/usr/sbin:/usr/bin
-        chroot {root} python3.14 -m compileall -qq /usr/local/lib/python3.14 || true
-        PYTHON=python3.14 chroot {root} sh /srv/bundle/install.sh
+        PATH=/usr/sbin:/usr/bin chroot {root} sh /srv/bundle/install.sh
         rm -r {root}/srv/bundle""")
 
 
