@@ -4,6 +4,7 @@ Two kinds of client decide for themselves: nodes trust only their authorities' C
 This module needs only the standard library, so that an auditor's commands follow the same rules.
 """
 
+import errno
 import os
 import re
 import ssl
@@ -61,15 +62,21 @@ def context_without_cas(ciphers: Ciphers = Ciphers.STRICT) -> ssl.SSLContext:
 
 def default_cas_pem() -> bytes:
     """Return the CAs that `tls_context` finds in files, for gRPC, which takes no context. Raises OSError."""
-    places = map(Path, _cas_of_environment() or _usual_cas())
+    named = _cas_of_environment()
+    places = map(Path, named or _usual_cas())
     files = [file for place in places for file in (matching(place, _HASHED_NAME) if is_dir(place) else [place])]
-    return b"\n".join(file.read_bytes() for file in files if is_file(file))
+    cas = b"\n".join(file.read_bytes() for file in files if named or is_file(file))
+    if named and not cas:  # gRPC would trust its own list instead
+        raise FileNotFoundError(errno.ENOENT, "it has no CA's certificate", os.fspath(named[0]))
+    return cas
 
 
 def _cas_of_environment() -> list[AnyPath]:
+    """Return the places that the variables name. A mistyped one must not widen the trust to the usual CAs."""
     if file := os.environ.get("SSL_CERT_FILE"):
         return [file]
-    return [folder for folder in os.environ.get("SSL_CERT_DIR", "").split(os.pathsep) if is_dir(folder)]
+    folders: list[AnyPath] = [*filter(None, os.environ.get("SSL_CERT_DIR", "").split(os.pathsep))]
+    return [*filter(is_dir, folders)] or folders
 
 
 def _usual_cas() -> list[AnyPath]:

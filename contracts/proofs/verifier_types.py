@@ -14,6 +14,9 @@ if TYPE_CHECKING:
     from comity._contracts.proofs.certificate_check import CertificateReport
     from comity._contracts.proofs.disclosed_fields import DisclosedField
 
+# An alias is evaluated lazily, so that `inspect.signature` needs neither of those names.
+type _Printed = tuple[tuple[CertificateReport, list[DisclosedField]], ...]
+
 
 class SourceUnavailable(Exception):
     """A file could not be compared: the source is unreachable, too old or of another ledger, or proved nothing.
@@ -104,7 +107,7 @@ class Verification:
     pin: Pin | None = None
     assessment: Assessment = NOT_AUTHENTIC
     # Of a PDF, each certificate with its disclosed fields. `proven_boxes` puts them into words.
-    _printed: tuple[tuple[CertificateReport, list[DisclosedField]], ...] = field(default=(), init=False, repr=False)
+    _printed: _Printed = field(default=(), init=False, repr=False)
 
     @property
     def holds(self) -> bool:

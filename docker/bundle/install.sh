@@ -3,6 +3,7 @@
 # Usage: ./install.sh [FOLDER]    The default is /opt/comity. The folder cannot be moved afterwards.
 # Exit status: 0 installed, 1 the bundle is damaged, 2 the folder is in use, 3 the machine is unsuitable.
 set -eu
+umask 022  # the services do not run as root
 
 fail() {
     echo "error: $2" >&2

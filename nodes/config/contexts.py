@@ -42,6 +42,12 @@ class Context(NamedTuple):
         return {name: value for name, value in zip(_KEYS, self[1:], strict=True) if value}
 
 
+def is_saved(path: Path) -> bool:
+    """Return whether a user's file exists. A service that may not enter its home folder has saved nothing there."""
+    is_in_closed_home = path.is_relative_to(home := os.path.expanduser("~")) and not os.access(home, os.X_OK)
+    return not is_in_closed_home and is_file(path)
+
+
 class ContextFolder:
     """The contexts of the user, or those in the folder that COMITY_CONTEXTS names."""
 
@@ -54,9 +60,7 @@ class ContextFolder:
     def current(self) -> str:
         """Return the name that `use` has stored, or an empty text."""
         file = self.path / _CURRENT
-        if self.path.is_relative_to(home := os.path.expanduser("~")) and not os.access(home, os.X_OK):
-            return ""  # a service that may not enter its home folder cannot have saved a context there
-        return _read(file).decode("utf-8-sig", "replace").strip() if is_file(file) else ""
+        return _read(file).decode("utf-8-sig", "replace").strip() if is_saved(file) else ""
 
     def selected(self) -> str:
         return os.environ.get(NAME_VARIABLE) or self.current()

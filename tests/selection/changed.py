@@ -1,11 +1,13 @@
 """Prints the test files of all that has changed since a commit, committed or not. `make test-changed` runs them.
 
-A file's tests are those in the folder that mirrors its own, and those that import it.
+A file's tests are those in the folder that mirrors its own, and those that import it. A file of the tests' own set-up
+that has neither concerns them all, so the command says to run `make test` too.
 """
 
 import argparse
 import re
 import subprocess
+import sys
 from pathlib import PurePosixPath
 
 from requirements.install import LINKED_PACKAGES
@@ -69,6 +71,9 @@ def main():
         parser.error("expected a commit of this repository in SINCE=")
     files = (ROOT / "tests").rglob("test_*.py")
     tests = {path.relative_to(ROOT).as_posix(): path.read_text(encoding="utf-8") for path in files}
+    for name in (each for each in changed if each.startswith("tests/") and each.endswith(".py")):
+        if (ROOT / name).exists() and not select_tests([name], tests):
+            print(f"{name} may concern any test: also run make test", file=sys.stderr)  # noqa: T201
     print(*select_tests(changed, tests))  # noqa: T201
 
 

@@ -424,12 +424,12 @@ def _warn_of_loss(queue: Queue) -> None:
 def _open(folder: Path, identity: Identity, lock_wait_s: float) -> Queue:
     queue = open_queue(folder, identity.participant, lock_wait_s)
     track = path_of(folder, identity.participant, ".track")
-    if exists(track) and track.stat().st_size:  # an `OnboardDevice` has left positions unsigned, or still records
-        try:
+    try:
+        if exists(track) and track.stat().st_size:  # an `OnboardDevice` has left positions unsigned, or still records
             with suppress(OutboxLocked), closing(Track(folder, identity.participant, queue)) as left:
                 left.close_batch(identity.sign)
-        except OSError as error:  # it must not prevent an incident's report
-            log.warning("the positions in %s stay unsigned until the next start: %s", track, error)
+    except OSError as error:  # it must not prevent an incident's report
+        log.warning("the positions in %s stay unsigned until the next start: %s", track, error)
     return queue
 
 

@@ -261,12 +261,17 @@ def _end_of_day_ms(text: str) -> int:
     return int(datetime.datetime(year, month, day, 23, 59, 59, tzinfo=datetime.UTC).timestamp()) * 1000
 
 
+def _from_any_base64(text: str) -> bytes:
+    standard = text.replace("-", "+").replace("_", "/")
+    return base64.b64decode(standard + "=" * (-len(text) % 4), validate=True)
+
+
 def parse_public_key(text: str) -> PublicKey:
     """Parse a COSE_Key or a SubjectPublicKeyInfo, as hex, base64 or PEM. Raises ValueError."""
     if "PRIVATE" in text:
         raise ValueError(Message("enrol_list.private_key"))
     compact = _PEM_LINES.sub("", text)
-    for decode in (bytes.fromhex, lambda each: base64.b64decode(f"{each}{'=' * (-len(each) % 4)}", b"-_", True)):
+    for decode in (bytes.fromhex, _from_any_base64):
         for parse in (PublicKey.from_canonical_cose_key, _from_key_info):
             with suppress(ValueError, LedgerError, UnsupportedAlgorithm):
                 return parse(decode(compact))

@@ -21,7 +21,7 @@ from comity._nodes.cli.contexts.names import NAMED, VARIABLES
 from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.ledger import held_ledger, hold_ledger
 from comity._nodes.cli.offline import read_small_file, stop
-from comity._nodes.config.contexts import FOLDER_VARIABLE, NAME_VARIABLE, ContextFolder
+from comity._nodes.config.contexts import FOLDER_VARIABLE, NAME_VARIABLE, ContextFolder, is_saved
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 # The command's argument for each key of the file.
@@ -36,7 +36,7 @@ def default_path() -> Path:
 
 def defaults(path: Path, given: Mapping[str, Any]) -> dict[str, Any]:
     """Return the saved value of each argument that is not given. Paths are relative to the file."""
-    stored = _load(path) if is_file(path) else {}
+    stored = _load(path) if is_saved(path) else {}
     if given["gateway"] != "":
         stored = {key: text for key, text in stored.items() if key not in _SIGNING}
     if given["gateway"] is not None:

@@ -3,7 +3,7 @@
 import zlib
 from collections.abc import Iterator
 from pathlib import Path
-from zipfile import BadZipFile, ZipFile
+from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile
 
 import click
 
@@ -45,10 +45,12 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
             )
         for member in members:
             shown = Path(f"{file}/{member.filename}")
+            if member.compress_type not in (ZIP_STORED, ZIP_DEFLATED):
+                stop(f"{str(shown)!r} is compressed in an unusual way. Download the file again", EXIT_UNAVAILABLE)
             try:
                 with bundle.open(member) as opened:
                     data = opened.read(_READ_BYTES)
-            except (BadZipFile, zlib.error, EOFError, RuntimeError) as error:  # the last is for a password or a method
+            except (BadZipFile, zlib.error, EOFError, RuntimeError) as error:  # the last is for a password
                 stop(f"{str(shown)!r} cannot be read: {error}. Download the file again", EXIT_UNAVAILABLE)
             yield shown, _verify_member(member.filename, data, context)
 

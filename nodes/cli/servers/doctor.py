@@ -99,6 +99,9 @@ def _run_checks(kind: str, config_path: Path, wait_s: float, report: Callable[[F
             )
         )
         return {}
+    except OSError as error:
+        report(failed("files", "", str(error), "Run this as the node's user, and give that user its folders."))
+        return {}
 
 
 def _print(finding: Finding) -> None:

@@ -11,7 +11,7 @@ import click
 from comity._api.protocol.conditions import CONDITION_TYPES
 from comity._api.runtime.store_record import StoreRecord
 from comity._ledger.algorithms import PrivateKey
-from comity._ledger.paths import is_dir, read_if_present
+from comity._ledger.paths import is_dir, is_file
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
 from comity._nodes.cli.servers.move_in import gateway_move_in
@@ -212,7 +212,7 @@ def _further_key(kind: type[SubtreeCosigner], pkcs12: Path | None) -> SubtreeCos
 
 def _append(path: Path, line: str) -> None:
     """Append a line to a file, even if its last line has no line ending. Raises OSError."""
-    present = read_if_present(path) or b""
+    present = path.read_bytes() if is_file(path) else b""  # reading a pipe would block
     start = "" if not present or present.endswith(b"\n") else "\n"
     with path.open("a", encoding="utf-8") as file:
         file.write(f"{start}{line}\n")

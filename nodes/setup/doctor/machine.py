@@ -40,8 +40,9 @@ def check_sqlite() -> Finding:
 
 def check_disk(folder: Path) -> Iterator[Finding]:
     """Check the disk on which `folder` is or will be."""
-    existing = next(each for each in (folder, *folder.parents) if exists(each))
+    existing = folder
     try:
+        existing = next(each for each in (folder, *folder.parents) if exists(each))
         yield _judge_sync(_sync_time_s(existing), _file_system(existing))
         usage = shutil.disk_usage(existing)
     except OSError as error:

@@ -192,3 +192,19 @@ def test_a_device_that_sends_over_grpc_trusts_the_systems_cas(keys, system_trust
     finally:
         server.stop(0).wait()
     assert failure.value.code().name == status
+
+
+@pytest.mark.parametrize("load", [tls_context, tls.default_cas_pem])
+@pytest.mark.parametrize("variable", ["SSL_CERT_FILE", "SSL_CERT_DIR"])
+def test_a_variable_that_names_nothing_is_an_error_and_not_the_usual_cas(monkeypatch, tmp_path, variable, load):
+    monkeypatch.delenv("SSL_CERT_FILE", raising=False)
+    monkeypatch.setenv(variable, str(tmp_path / "absent"))
+    with pytest.raises(FileNotFoundError, match="absent"):
+        load()
+
+
+def test_grpc_does_not_fall_back_on_its_own_cas_for_an_empty_folder(monkeypatch, tmp_path):
+    monkeypatch.delenv("SSL_CERT_FILE", raising=False)
+    monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))
+    with pytest.raises(FileNotFoundError, match="no CA"):
+        tls.default_cas_pem()

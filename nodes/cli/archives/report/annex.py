@@ -17,7 +17,7 @@ from comity._api.documents.inbound.value_gaps import (
 )
 from comity._api.gateway.files.storage.file_format import decode_stored
 from comity._api.messages.formatting import decimal
-from comity._ledger.paths import is_file, matching
+from comity._ledger.paths import is_dir, is_file, matching
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.report import markup
 from comity._nodes.cli.archives.report.markup import Texts, add_section, add_table, add_text
@@ -32,7 +32,7 @@ def prepare_comparison(key_paths: Sequence[Path], attachments: Sequence[Path]) -
     """Read the keys and find the envelopes, or exit with an error."""
     keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in key_paths]
     # A gateway's folder or its backup may hold terabytes of photos, so its files are found by name.
-    stores = [path for path in attachments if any(matching(path, _STORED_FILE))]
+    stores = [path for path in attachments if is_dir(path) and any(matching(path, _STORED_FILE))]
     files = given_files([path for path in attachments if path not in stores])
 
     def fetch(sha256: bytes) -> bytes:
