@@ -21,6 +21,7 @@ PAST_RELEASES = {
     "0.11.0": {},
     "0.12.0": {"declaration": 6, "escort": 10, "equipment": 3},
     "0.13.0": {"escort": 11, "document": 4, "weather": 2},
+    "0.14.0": {"declaration": 7, "escort": 12},
 }
 
 
