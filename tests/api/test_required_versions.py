@@ -13,7 +13,7 @@ from comity._contracts.release_history import PAST_RELEASES, current_release
 
 
 def test_senders_need_the_freight_versions_of_the_previous_release():
-    expected = {"declaration": 6, "escort": 11, "document": 4, "trip": 3, "equipment": 3, "weather": 2}
+    expected = {"declaration": 7, "escort": 12, "document": 4, "trip": 3, "equipment": 3, "weather": 2}
 
     assert required_versions() == expected
 
@@ -30,11 +30,11 @@ def test_a_new_network_and_a_later_one_lack_nothing():
 
 
 def test_the_registry_governance_and_unused_contracts_need_no_version():
-    assert missing_versions({"registry": 1, "governance": 1, "declaration": 6, "escort": 11}) == {}
+    assert missing_versions({"registry": 1, "governance": 1, "declaration": 7, "escort": 12}) == {}
 
 
 def test_the_refusal_names_every_version_to_activate_in_each_language():
-    with pytest.raises(OutdatedLedger, match="must first activate escort 11, weather 2") as refusal:
+    with pytest.raises(OutdatedLedger, match="must first activate escort 12, weather 2") as refusal:
         check_required_versions(default_versions() | {"escort": 10, "weather": 1})
 
     message = refusal.value.args[0]

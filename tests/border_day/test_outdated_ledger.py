@@ -14,7 +14,7 @@ from tests.support.harnesses.memory_post import KZ
 from tests.support.lanes.single_trucks import PLATE, after, drives_in, opens, trip
 from tests.support.releases.history import RELEASES, Checkout
 
-REFUSAL = "must first activate escort 11, as `comity upgrade plan` shows"
+REFUSAL = "must first activate escort 12, as `comity upgrade plan` shows"
 GOING_BACK = """
 import pathlib, sys
 from comity._api.bridge.lane.shell.state_file import StateFile

@@ -22,4 +22,4 @@ async def test_only_a_lane_fails_the_check_on_an_outdated_ledger(running, steps,
     gateway, _ = await asyncio.to_thread(check_ledger, config, {}, steps)
 
     assert bool(gateway.trouble) == is_refused
-    assert ("must first activate escort 11," in gateway.trouble) == is_refused
+    assert ("must first activate escort 12," in gateway.trouble) == is_refused

@@ -54,7 +54,7 @@ def test_a_step_that_holds_the_truck_says_why_and_who_answers(gateway):
 def test_a_step_is_not_signed_on_a_ledger_that_lacks_the_required_versions(gateway):
     gateway.ledger = MemoryPost(10)
     mrn = gateway.ledger.trip(gateway.ledger.declare(30), "sealed")
-    assert "must first activate escort 11" in gateway.refuses(KZ, f"movement start {mrn}")
+    assert "must first activate declaration 7, escort 12" in gateway.refuses(KZ, f"movement start {mrn}")
 
 
 def test_a_hold_is_placed_and_lifted_on_a_ledger_that_lacks_the_required_versions(gateway):

@@ -118,7 +118,7 @@ OLD_LANE = {"programs": [{"name": "exit", "reachable": True, "release": OLD}]}
         ({"a1": OLD, "a2": OLD, "b1": OLD}, "propose"),
         ({"status": OLD_LANE}, "propose"),
         ({"b1": OLD}, "propose"),
-        ({"status": OLD_LANE, "proposed": [{"contract": {"name": "escort", "from": 10, "to": 11}}]}, "approve"),
+        ({"status": OLD_LANE, "proposed": [{"contract": {"name": "escort", "from": 10, "to": 12}}]}, "approve"),
         ({"a1": OLD, "status": {"ready": False}}, "a1"),
         ({"down": ["b1"], "status": OLD_LANE | {"ready": False}}, "wait"),
         ({"a1": OLD, "status": OLD_LANE, "governance": {"authorities": []}}, "a1"),
@@ -134,7 +134,7 @@ def test_that_activation_names_only_versions_that_the_previous_release_has(monke
 
     found = next_step(contracts=OLD_ESCORT, b1=OLD, status=OLD_LANE)
 
-    assert found.command.endswith("--contract escort=11")
+    assert found.command.endswith("--contract escort=12")
     assert f"needs the contract versions of {OLD}" in found.text
 
 

@@ -85,7 +85,7 @@ def test_nothing_is_signed_on_a_ledger_that_lacks_the_required_versions(make_lot
     lot = make_lot(1, MemoryPost(9))
     done = run("record", *RETURN, "--ucr", lot.ucr)
     assert done.exit_code == 1
-    assert "must first activate declaration 6" in done.stderr
+    assert "must first activate declaration 7" in done.stderr
     assert lot.view()["imports"] == []
 
 

@@ -58,7 +58,7 @@ def test_on_an_older_ledger_only_machines_without_lanes_or_connectors_are_upgrad
     assert upgraded_machines() == ["capital", "region"]
     assert contents(MACHINES / "post") == before
     assert [Path(each.split()[0]).name for each in changes.failures] == ["office", "post"]
-    assert "must first activate escort 11" in changes.failures[0]
+    assert "must first activate escort 12" in changes.failures[0]
 
 
 def test_after_the_activation_all_machines_are_upgraded(monkeypatch):
