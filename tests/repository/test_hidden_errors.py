@@ -33,6 +33,8 @@ def hiding_errors(source):
                 found.append(ast.unparse(node.func))
             case ast.Call(func=ast.Attribute(attr="walk" | "fwalk", value=ast.Name("os")), keywords=options):
                 found += [ast.unparse(node.func)] * all(each.arg != "onerror" for each in options)
+            case ast.Call(func=ast.Attribute(ast.Name("click"), "Path"), keywords=options):
+                found += [each.arg for each in options if each.arg == "exists"]
             case ast.keyword(arg=name) if name in IGNORING:
                 found.append(name)
             case ast.ImportFrom(module="os.path" | "glob"):
@@ -51,6 +53,7 @@ def hiding_errors(source):
         "os.path.exists(name)",
         "os.path.isfile(name)",
         "from os.path import exists",
+        "click.Path(exists=True)",
         "folder.glob('*')",
         "os.walk(folder)",
         "shutil.rmtree(folder, ignore_errors=True)",

@@ -19,6 +19,7 @@ import click
 
 from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.bridges.metrics import metrics_option
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.stores import check_store, claim_store
@@ -175,7 +176,7 @@ def observe(file: Path, recording: Path, limit_mb: int, for_s: float | None, as_
 
 @bridge.command()
 @_file
-@click.argument("recording", type=click.Path(path_type=Path, dir_okay=False, exists=True))
+@click.argument("recording", type=ExistingPath(dir_okay=False))
 @click.option("--json", "as_json", is_flag=True, help="Print lines of JSON.")
 def replay(file: Path, recording: Path, as_json: bool) -> None:
     """Play a RECORDING of `observe` through the lane of FILE, without waiting, and print the same report."""

@@ -20,6 +20,7 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.paths import exists
 from comity._ledger.time_format import time_text
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key, read_pem, write_new
@@ -308,7 +309,7 @@ def replay(file: Path, output: str, first: int, as_json: bool) -> None:
 
 @connect.command()
 @_file
-@click.argument("archive", required=False, type=click.Path(path_type=Path, file_okay=False, exists=True))
+@click.argument("archive", required=False, type=ExistingPath(file_okay=False))
 @click.option("--repair", is_flag=True, help="Queue missing messages and dead letters, and rebuild tables that differ.")
 @_json
 def reconcile(file: Path, archive: Path | None, repair: bool, as_json: bool) -> None:

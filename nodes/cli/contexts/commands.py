@@ -10,6 +10,7 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.contexts.defaults import from_environment
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.contexts.option import complete_name
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
 from comity._nodes.cli.offline import canonical_identifier, read_policy, stop
@@ -47,7 +48,7 @@ def context() -> None:
 )
 @click.option(
     "--gateway-ca",
-    type=click.Path(path_type=Path, dir_okay=False, exists=True),
+    type=ExistingPath(dir_okay=False),
     help="The private CA of the gateways' HTTPS.",
 )
 @click.option("--replace", is_flag=True, help="Replace a context that has this name.")

@@ -6,13 +6,14 @@ import click
 
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_USAGE
 
 tables_option = click.option(
     "--tables",
     "tables_path",
-    type=click.Path(path_type=Path, file_okay=False, exists=True),
+    type=ExistingPath(file_okay=False),
     help="Folder of code tables (CSV) that replace the built-in ones of the same name.",
 )
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._ledger.errors import LedgerError
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
     from comity._nodes.config.installation import Installation
     from comity._nodes.setup.installation.changes import Changes
 
-_FOLDER = click.Path(path_type=Path, file_okay=False, exists=True)
+_FOLDER = ExistingPath(file_okay=False)
 _PATH = click.Path(path_type=Path)
 _file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
 _json = click.option("--json", "as_json", is_flag=True, help="Print the changes as JSON.")

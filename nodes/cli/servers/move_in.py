@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 import click
 
 from comity._ledger.errors import Misuse
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -31,7 +32,7 @@ def exit_on_error() -> Iterator[None]:
 
 
 @click.command("move-in")
-@click.argument("folders", nargs=-1, required=True, type=click.Path(path_type=Path, file_okay=False, exists=True))
+@click.argument("folders", nargs=-1, required=True, type=ExistingPath(file_okay=False))
 @click.option(
     "--config",
     "config_path",

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import PROGRESS_S
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -21,7 +22,7 @@ from comity._nodes.shell_commands import command
 if TYPE_CHECKING:
     from comity._nodes.validator.storage.repair import StorageReport
 
-_DIRECTORY = click.Path(path_type=Path, file_okay=False, exists=True)
+_DIRECTORY = ExistingPath(file_okay=False)
 
 
 @click.group(cls=OrderedGroup)

@@ -10,6 +10,7 @@ import click
 
 from comity._ledger.paths import is_file
 from comity._nodes.cli.connection import gateway_option, open_client
+from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_USAGE
@@ -27,7 +28,7 @@ def upgrade() -> None:
 
 
 @upgrade.command("plan")
-@click.argument("files", nargs=-1, metavar="[FILE]...", type=click.Path(path_type=Path, exists=True, dir_okay=False))
+@click.argument("files", nargs=-1, metavar="[FILE]...", type=ExistingPath(dir_okay=False))
 @gateway_option()
 @click.option("--as", "registrar", metavar="ID", help="Your registrar, for the printed command. Default: the founder.")
 @click.option(
