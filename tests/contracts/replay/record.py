@@ -8,6 +8,8 @@ import functools
 import shutil
 from pathlib import Path
 
+from comity._contracts.release_history import PAST_RELEASES
+
 SCRIPTS = Path(__file__).resolve().with_name("in_release")
 # Tests of proofs, views and parsers: they take long, and take no path through the rules that the others miss.
 IGNORED = (
@@ -29,7 +31,18 @@ def record_corpus(checkout, new_versions, output):
     )
     shutil.copy(SCRIPTS / "extra_days.py", checkout.folder / "tests" / "contracts" / "test_extra_days.py")
     ignored = [f"--ignore-glob={pattern}" for pattern in IGNORED.split()]
-    # The longest tests only play more of the same random days.
-    options = ["-q", "--assert=plain", "--disable-warnings", "--max-cost=60"]
+    # The longer tests only play more of the same random days.
+    options = ["-q", "--assert=plain", "--disable-warnings", "--max-cost=1"]
     run("-m", "pytest", "-p", "block_capture", "-p", "pytest_asyncio.plugin", *options, "tests/contracts", *ignored)
-    run(SCRIPTS / "day_selection.py", capture, output, *sorted(output.parent.glob("replay-*.cbor.xz")))
+    run(SCRIPTS / "day_selection.py", capture, output, *corpora_of_predecessors(new_versions, output.parent))
+
+
+def corpora_of_predecessors(new_versions, folder):
+    """Return the corpora of the versions before these. Each has kept what the earlier days showed of its rules."""
+    predecessors = [(name, int(version) - 1) for name, version in (each.rsplit("-", 1) for each in new_versions)]
+    releases = [
+        release
+        for release, versions in PAST_RELEASES.items()
+        if any(versions.get(name) == version for name, version in predecessors)
+    ]
+    return [folder / f"replay-{release}.cbor.xz" for release in releases]

@@ -75,7 +75,8 @@ class RandomDays:
         return self._tree.reach(name, changed(old, forward), [here])
 
     def _delay_ms(self, here: Step, now_ms: int) -> int:
-        due_ms = execute.next_deadline_ms(here.state)
+        # Records that were written under other versions can contradict the index of deadlines.
+        due_ms = None if here.has_foreign_records else execute.next_deadline_ms(here.state)
         if due_ms is not None and due_ms > now_ms and self._random.random() < 0.6:
             return due_ms - now_ms - self._random.choice((0, 0, 1))
         return self._random.choice(DELAYS_S) * 1000

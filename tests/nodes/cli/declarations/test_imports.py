@@ -271,4 +271,4 @@ def test_an_offline_import_for_a_version_that_is_too_old_is_refused():
     wheat = ROOT / "docs" / "examples" / "wheat-r055.xml"
     importing = ("import", wheat, "--home", "kz-kgd", "--partner", "cn-gacc", "--contract-version")
     assert "must first activate declaration 7" in run_command(*importing, "5", status=1).output
-    assert "ready" in run_command(*importing, "6", status=0).output
+    assert "ready" in run_command(*importing, "7", status=0).output
