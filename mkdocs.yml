@@ -87,6 +87,7 @@ nav:
           - reference/contract-trip.md
           - reference/contract-equipment.md
           - reference/contract-weather.md
+          - reference/contract-standing.md
           - reference/contract-registry.md
           - reference/contract-governance.md
           - reference/contract-phytosanitary.md

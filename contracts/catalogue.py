@@ -71,6 +71,7 @@ _DEFINITIONS: dict[tuple[str, int], str] = {
     ("equipment", 3): "equipment.v3:EQUIPMENT_3",
     ("weather", 1): "weather.v1:WEATHER",
     ("weather", 2): "weather.v2:WEATHER_2",
+    ("standing", 1): "standing.contract:STANDING",
     ("phytosanitary", 1): "examples.phytosanitary.v1:PHYTOSANITARY",
     ("phytosanitary", 2): "examples.phytosanitary.v2:PHYTOSANITARY_2",
 }

@@ -91,6 +91,7 @@ trip: request                                                                   
 trip: withdraw decline note                                                          -      -      -
 governance: propose approve reject withdraw note                                     -      -      -
 weather: declare confirm end note                                                    -      -      -
+standing: derive                                                                     -      -      -
 phytosanitary: withdraw                                                              -      -      withdrawals
 phytosanitary: issue recognise refuse suspend resume use_up replace give_back reopen -      -      -
 """

@@ -7,7 +7,6 @@
 #   comity gateway init docker/network/gateways/kz-kgd-gateway-2 --name kz-kgd-gateway-2 \
 #     --like $first/gateway.toml --ca docker/network/authorities/kz-kgd \
 #     --host kz-kgd-gateway-2 --listen-host 0.0.0.0 --base-port 7006
-#   sed -i '1i certificate_evidence = true' docker/network/gateways/kz-kgd-gateway-2/gateway.toml
 #   sed -i 's/^gateways = \[/&"kz-kgd-gateway-2", /' docker/network/validators/kz-kgd-*/validator.toml
 #   docker compose -f docker/compose.yaml -f docker/compose.shared.yaml up --build
 #

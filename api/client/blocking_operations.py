@@ -164,12 +164,13 @@ class Operations:
         """Return a movement as EPCIS 2.0 events in JSON-LD. An archive of the same size gives the same bytes."""
         return self._run(self._driver.octets(f"/v1/movements/{exchange.segment(mrn)}/events", authenticated=True))
 
-    def certificate(self, mrn: str, *, declarations: bool = True) -> bytes:
+    def certificate(self, mrn: str, *, declarations: bool = True, records: bool = False) -> bytes:
         """Return a movement's crossing certificate, not verified.
 
-        With `declarations`, it includes the declaration statements that the caller may see.
+        With `declarations`, it shows what the caller may see of its declarations and documents. With `records`, it also
+        has their whole records, which name the lot's other trips.
         """
-        return self._run(self._driver.certificate(mrn, declarations))
+        return self._run(self._driver.certificate(mrn, declarations, records))
 
     def _certificate_pdf(self, mrn: str, query: Mapping[str, object]) -> bytes:
         return self._run(self._driver._certificate_pdf(mrn, query))

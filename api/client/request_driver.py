@@ -239,8 +239,8 @@ class RequestDriver:
     def _file(self, path: str, about: str, hold: Callable[[bytes, str], bytes]) -> Conversation[bytes]:
         return exchange.fetch_checked_file(path, about, hold, self.retry, self._rng)
 
-    def certificate(self, mrn: str, declarations: bool) -> Conversation[bytes]:
-        query = "" if declarations else "?declarations=false"
+    def certificate(self, mrn: str, declarations: bool, records: bool) -> Conversation[bytes]:
+        query = "?declarations=false" if not declarations else "?records=true" if records else ""
         path = f"/v1/movements/{exchange.segment(mrn)}/certificate{query}"
         return self._file(path, mrn, client_answers.check_certificate_subject)
 

@@ -90,7 +90,7 @@ class _Gateway(_Log):
     def freshness_proof(self, file: bytes, note: bytes) -> bytes:
         with _reaching():
             try:
-                return self._api._get("freshness-proofs", MAX_FRESHNESS_PROOF_BYTES, body=file)
+                return self._api._get("freshness-proofs?standings=true", MAX_FRESHNESS_PROOF_BYTES, body=file)
             except ArchiveFileNotFound as error:
                 raise SourceUnavailable(
                     f"{self.location}: this gateway cannot say whether a record has changed: its operator "
@@ -118,9 +118,10 @@ class _Archive(_Log):
         def read_tile(level: int, index: int, _: int) -> bytes:
             return self.tile(tile_path(level, index, tile_width(level, index, self._checkpoint.size)))
 
-        tree, values = proven_records(file)
+        held = proven_records(file)
         state, block = self._executed = self._executed or self._execute()
-        return make_freshness_proof(tree.size, note, block, map(state.prove, values), read_tile)
+        keys = held.to_compare(has_rows_now=bool(held.trip_key and state.get(held.trip_key)))
+        return make_freshness_proof(held.tree.size, note, block, map(state.prove, keys), read_tile)
 
     def _execute(self) -> tuple[ArchivedState, BlockRecord]:
         """Return the state at the checkpoint, and its block record. An archive has entries, but no state."""

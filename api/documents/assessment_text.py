@@ -88,6 +88,8 @@ def answers(assessment: Assessment, language: str = "en", *, is_known_kind: bool
 def _change_text(key: str, language: str) -> str:
     """Name the record with this key, which has changed."""
     contract, _, subject = key.partition("/")
+    if key == "document/":  # the file does not name it
+        return translate(language, "answer.changed.unnamed_document")
     if contract == "document":
         kind, _, number = subject.partition("/")
         return translate(language, "answer.changed.document", kind=word(language, "box.document", kind), number=number)

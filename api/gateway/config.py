@@ -227,10 +227,6 @@ class GatewayConfig:
     #: The trust file or policy file that a crossing certificate must pass before it is printed. Without it, printing is
     #: off.
     policy: Path | None = None
-    #: Whether a firm's crossing certificate
-    #: [carries the evidence for its truck](docs/explanations/privacy.md#what-a-certificate-shows).
-    #: Both authorities should agree first. `comity network init` turns it on for a rehearsal network.
-    certificate_evidence: bool = field(default=False, kw_only=True)
     #: Whether to serve the console.
     console: bool = True
     tracing: TracingTarget | None = None

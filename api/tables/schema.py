@@ -14,9 +14,9 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 13
+LAYOUT = 14
 # A file of these layouts lacks at most some columns and `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9, 10, 11, 12)
+PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13)
 ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings", "statements", "manual_masses")
 # The table that names what the others lack.
 SET_ASIDE = "set_aside"

@@ -7,18 +7,21 @@ from comity._api.tables.rows import joined
 from comity._api.tables.schema import SOURCE_COLUMNS, TABLES, Row
 from comity._api.tables.set_aside import VERDICT, RowGuard, contain
 from comity._contracts.audit.dependent_movements import dependent_movements
+from comity._contracts.declaration.objections import objections_key
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import second_sources
 from comity._contracts.escort.record import Movement, load_movement, movement_key
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.standing.documents import overdraft_facts
+from comity._contracts.standing.rows import export_key
 from comity._contracts.verdict import remarks
-from comity._contracts.verdict.documents import of_overdraft
 from comity._contracts.verdict.movement import summarise_in_state
 from comity._contracts.verdict.remark import verdict_of
 
 _DOCUMENT_ROWS = remarks.document_row_keys("")
+_EXPORT_ROWS = (declaration_key(""), objections_key(""), export_key(""))
 
 
 class _StoredState:
@@ -40,8 +43,8 @@ def affected_movements(database: TablesDatabase, changes: Mapping[str, bytes | N
         subject = key.rpartition("/")[2]
         if key.startswith((movement_key(""), *_DOCUMENT_ROWS)):
             mrns.add(subject)
-        elif key.startswith(declaration_key("")):
-            ucr = key.removeprefix(declaration_key(""))
+        elif prefix := next(filter(key.startswith, _EXPORT_ROWS), None):
+            ucr = key.removeprefix(prefix)
             mrns.update(mrn for (mrn,) in database.sql.execute("SELECT mrn FROM loads WHERE ucr = ?", [ucr]))
         elif key.startswith(OfficialDocument.key("")) and _changes_status(database.state(key), raw):
             documents.append(key)
@@ -52,7 +55,7 @@ def _changes_status(before: bytes | None, after: bytes | None) -> bool:
     """Every truck changes its permit's record, but that seldom matters to the other trucks."""
 
     def status(document: OfficialDocument) -> tuple[object, ...]:
-        return document.history, document.recognition, document.notes, bool(of_overdraft(document))
+        return document.history, document.recognition, document.notes, bool(overdraft_facts(document))
 
     if before is None or after is None:
         return False

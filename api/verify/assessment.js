@@ -2,11 +2,13 @@
 // the fields that `comity verify --json` prints, and tests compare the two.
 
 import { ofDocument } from "./documents.js";
-import { judgeLaterEvents, ofDeclaration, readDeclaration } from "./later_events.js";
+import { readDeclaration } from "./export_facts.js";
+import { judgeByRecords, judgeByRows, ofDeclaration } from "./later_events.js";
 import { ofLiftedRefusals } from "./lifted_refusals.js";
 import { overviewOf } from "./overview.js";
 import { hasKey, readRecord } from "./records.js";
 import { classified, notShown, ofMovement, ofStatements, specificKind } from "./remarks.js";
+import { hasRows, StoredStandings } from "./standings.js";
 import { DECISIONS, SEVERITIES } from "./tables.js";
 import { readMovement } from "./timeline.js";
 
@@ -42,18 +44,25 @@ export function assessCertificate(certificate, signers, replayed) {
   const states = new Map(certificate.states ?? []);
   const ucrs = movement?.timeline ? movement.declarations : replayed.declarations;
   const declarations = new Map(ucrs.map((ucr) => [ucr, states.get(`declaration/${ucr}`) ?? null]));
-  const remarks = movement ? ofMovement(movement) : [...classified("movement", replayed.state), ...notShown("record")];
-  if (movement?.timeline) remarks.push(...judgeLaterEvents(movement, declarations, states));
+  let remarks = movement ? ofMovement(movement) : [...classified("movement", replayed.state), ...notShown("record")];
   if (!movement?.timeline) remarks.push(...ofStatements(statements, certificate.mrn, !movement));
-  for (const [ucr, value] of declarations)
-    if (!value) remarks.push(...notShown("declaration", ucr), ...ofStatements(statements, ucr));
-  for (const value of declarations.values())
-    if (value && movement?.timeline) remarks.push(...ofLiftedRefusals(movement, readDeclaration(value), statements));
+  if (hasRows(certificate.mrn, states)) remarks.push(...judgeByRows(movement, new StoredStandings(states)));
+  else {
+    if (movement?.timeline) remarks.push(...judgeByRecords(movement, declarations, states));
+    for (const [ucr, value] of declarations)
+      if (!value) remarks.push(...notShown("declaration", ucr), ...ofStatements(statements, ucr));
+  }
+  for (const [ucr, value] of movement?.timeline ? declarations : []) {
+    const lifted = value ? [...ofLiftedRefusals(movement, readDeclaration(value), statements)] : [];
+    // These name the import and the signer, which the truck's display row does not.
+    if (lifted.length)
+      remarks = [...remarks.filter((each) => each.topic !== "lifted_refusal" || each.subject !== ucr), ...lifted];
+  }
   return assessed({
     remarks,
     as_of_ms: certificate.entries.findLast(({ block }) => block).block.time_ms,
     signers,
-    crossings: movement ? [overviewOf(certificate.genesis, movement, declarations)] : [],
+    crossings: movement ? [overviewOf(certificate.genesis, movement, declarations, states)] : [],
   });
 }
 

@@ -159,6 +159,7 @@ export function answers(assessment, language, isKnownKind = true) {
 // Name the record with this key, which has changed.
 function changeText(key, language) {
   const [contract, ...rest] = key.split("/");
+  if (key === "document/") return say(language, "answer.changed.unnamed_document");
   if (contract === "document") {
     const [kind, ...number] = rest;
     return say(language, "answer.changed.document", {

@@ -6,6 +6,7 @@ import { importLine, mass, onwardLines, time, word } from "./assessment_text.js"
 import { decode, equal } from "./cbor.js";
 import { known, say } from "./languages.js";
 import { itemName } from "./overview.js";
+import { withExcerpts } from "./standings.js";
 import { documentIds, documentOf, readMovement } from "./timeline.js";
 import { equipmentAt, observationsOf, witnessedFacts } from "./witnesses.js";
 
@@ -29,10 +30,11 @@ export function formOf(certificate, assessment) {
     certificate.record[0],
     MAX_RECORD_BYTES,
   )[1];
-  const states = new Map(certificate.states ?? []);
+  const movement = readMovement(certificate.record[0]);
+  const states = withExcerpts(certificate.mrn, movement.declarations, certificate.states);
   return {
     ...{ departure, destination, carrier, receiver, containers },
-    movement: readMovement(certificate.record[0]),
+    movement,
     crossing: assessment.crossings[0],
     disclosed: new Map(), // by UCR and name
     remarks: assessment.remarks,
@@ -239,11 +241,11 @@ class Filler {
     ]);
   }
 
-  goods({ ucr, items, more_items, declared_g, mass_g, imported }) {
+  goods({ ucr, number, items, more_items, declared_g, mass_g, imported }) {
     const more = more_items ? [this.t("answer.more_items", { n: more_items })] : [];
     const names = [...this.described(ucr, items).map(oneLine), ...more].join("\n") || this.t("answer.goods_not_shown");
     return [
-      [ucr, this.form.record(`declaration/${ucr}`)?.[NUMBER]].filter(Boolean).join("\n"),
+      [ucr, this.form.record(`declaration/${ucr}`)?.[NUMBER] ?? number].filter(Boolean).join("\n"),
       `${names}\n${importLine(imported, this.language)}`,
       this.mass(declared_g),
       this.carried(mass_g, declared_g),

@@ -175,7 +175,7 @@ function map(reader, count, depth) {
   return values;
 }
 
-// --- encoding: a Sig_structure needs only heads, text strings and byte strings
+// --- encoding: a Sig_structure and a standing row need no maps and no negative integers
 
 /**
  * @param {number} major
@@ -185,7 +185,9 @@ export function head(major, count) {
   if (count < 24) return Uint8Array.of((major << 5) | count);
   if (count < 1 << 8) return Uint8Array.of((major << 5) | 24, count);
   if (count < 1 << 16) return Uint8Array.of((major << 5) | 25, count >> 8, count & 255);
-  return Uint8Array.of((major << 5) | 26, count >>> 24, (count >> 16) & 255, (count >> 8) & 255, count & 255);
+  const word = (/** @type {number} */ bits) => [bits >>> 24, (bits >> 16) & 255, (bits >> 8) & 255, bits & 255];
+  if (count < 2 ** 32) return Uint8Array.of((major << 5) | 26, ...word(count));
+  return Uint8Array.of((major << 5) | 27, ...word(Math.floor(count / 2 ** 32)), ...word(count % 2 ** 32));
 }
 
 /** @param {Uint8Array} bytes */
@@ -195,6 +197,18 @@ export const spellBytes = (bytes) => concat(head(2, bytes.length), bytes);
 export function spellText(text) {
   const bytes = ascii.encode(text);
   return concat(head(3, bytes.length), bytes);
+}
+
+/**
+ * @param {any} value
+ * @returns {Uint8Array}
+ */
+export function encode(value) {
+  if (value === null) return Uint8Array.of(0xf6);
+  if (typeof value === "boolean") return Uint8Array.of(value ? 0xf5 : 0xf4);
+  if (typeof value === "number") return head(0, value);
+  if (typeof value === "string") return spellText(value);
+  return value instanceof Uint8Array ? spellBytes(value) : concat(head(4, value.length), ...value.map(encode));
 }
 
 /**

@@ -44,6 +44,7 @@ import {
   parseStatement,
   readRecord,
 } from "./records.js";
+import { namesEveryDocument, withExcerpts } from "./standings.js";
 import { EVENTS } from "./tables.js";
 import {
   checkStatements,
@@ -187,7 +188,7 @@ export function kindOf(file) {
   if (
     startsWith(data, tagged(6, "comity.crossing.v1")) ||
     startsWith(data, tagged(7, "comity.crossing.v2")) ||
-    [3, 4, 5, 6].some((number) => startsWith(data, tagged(8, `comity.crossing.v${number}`)))
+    [3, 4, 5, 6, 7].some((number) => startsWith(data, tagged(8, `comity.crossing.v${number}`)))
   )
     return "crossing";
   if (startsWith(data, tagged(2, "comity.journey.v1"))) return "journey";
@@ -946,6 +947,7 @@ export async function parseCrossing(data) {
     "comity.crossing.v4": 8,
     "comity.crossing.v5": 8,
     "comity.crossing.v6": 8,
+    "comity.crossing.v7": 8,
   };
   if (!Array.isArray(parts) || parts.length !== (lengths[parts[0]] ?? 6))
     throw new Malformed("certificate has another number of parts than its format");
@@ -1042,7 +1044,7 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
   const { custody, liable, ...record } = readRecord(key, certificate.record[0]);
   const state = term("movement.state", record.state);
   const withheld = withheldRulings(certificate, timeline);
-  const states = new Map(certificate.states);
+  const states = withExcerpts(certificate.mrn, timeline.declarations, certificate.states);
   // Without a declaration's record, nothing shows whether the holder left out a later decision.
   const untold = timeline.declarations.filter((ucr) => !states.get(`declaration/${ucr}`));
   await checks.make("story", async () => {
@@ -1063,8 +1065,9 @@ async function storyOfRecord(checks, certificate, checkpoint, times, report) {
     report.balance = balanceOf(timeline);
     return [null, said("story", { state, custody, liable })];
   });
-  report.documents = supportingDocuments(certificate.mrn, states);
-  if (!listsDocuments(certificate.mrn, states)) report.notChecked.push(said("not.documents"));
+  const hasEveryDocument = listsDocuments(certificate.mrn, states) || namesEveryDocument(certificate.mrn, states);
+  report.documents = supportingDocuments(certificate.mrn, states, hasEveryDocument);
+  if (!hasEveryDocument) report.notChecked.push(said("not.documents"));
   if (withheld.size) report.notChecked.push(said("not.withheld"));
   report.notChecked.push(said("not.decisions"));
   if (untold.length) report.notChecked.push(said("not.declarations", { names: untold }));

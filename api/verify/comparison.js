@@ -47,7 +47,9 @@ function amountsAgree(tolerance, expected, seen, code, unit) {
 
 // Return whether these movements, with this mass, have all goods of a declaration.
 export const isWhole = (goods, mass_g, mrns, tolerance) =>
-  (10 * mass_g >= 9 * goods.gross_mass_g && goods.movements.every((mrn) => mrns.includes(mrn))) ||
+  (10 * mass_g >= 9 * goods.gross_mass_g &&
+    goods.movements.every((mrn) => mrns.includes(mrn)) &&
+    new Set(mrns).size >= goods.unnamed_movements) ||
   massesAgree(tolerance, goods.gross_mass_g, mass_g, [...goods.totals.keys()]);
 
 // `arrivals` are { leg, ucr }, each once, and `onward` are { goods, transports }. The result has `differences`, each with

@@ -6,11 +6,10 @@
 
 import { assessed } from "./assessment.js";
 import { decode, equal, hex, Malformed } from "./cbor.js";
-import { hashesOf, kindOf, parseCrossing } from "./checks.js";
+import { hashesOf } from "./checks.js";
 import { Said } from "./languages.js";
-import { parseCheckpoint, parseNote } from "./notes.js";
+import { recordsOf } from "./proven_records.js";
 import { parseBlock } from "./records.js";
-import { documentRowKeys } from "./timeline.js";
 import { leafHash, nodeHash, parseStateProof, sha256, Untrue, verifyInclusion, verifyValueHash } from "./trees.js";
 import { parseAnyPolicy, weighInPeriod } from "./trust.js";
 
@@ -31,25 +30,6 @@ export class NoAnswer extends Error {
   }
 }
 
-// Return the tree and the records of a verified file, or null if a gateway cannot be asked about it.
-export async function recordsOf(file) {
-  const records = new Map();
-  let note;
-  if (kindOf(file) === "status-proof") {
-    const parts = decode(file, file.length);
-    if (parts[2] !== null) records.set(parts[1], parts[2]);
-    note = parts[6];
-  } else if (kindOf(file) === "crossing") {
-    const certificate = await parseCrossing(file);
-    const lists = documentRowKeys(certificate.mrn);
-    if (certificate.record) records.set(`escort/${certificate.mrn}`, certificate.record[0]);
-    for (const [key, value] of certificate.states ?? [])
-      if (lists.includes(key) || (value !== null && /^(declaration|document)\//.test(key))) records.set(key, value);
-    ({ note } = certificate);
-  }
-  return records.size ? { tree: parseCheckpoint(parseNote(note).text), records } : null;
-}
-
 // Return the report of a verified file with what the gateway at the URL `gateway` proves about it.
 // Throws NoAnswer.
 export async function askGateway(gateway, file, policyBytes, report) {
@@ -58,15 +38,13 @@ export async function askGateway(gateway, file, policyBytes, report) {
   try {
     const head = await accepted(policy, await download(new URL("log/checkpoint", gateway), "no_gateway"));
     if (held === null || head.origin !== held.tree.origin) throw new Untrue(`its ledger is ${head.origin}`);
-    const answer = await download(new URL("v1/freshness-proofs", gateway), "old_gateway", file);
+    const answer = await download(new URL("v1/freshness-proofs?standings=true", gateway), "old_gateway", file);
     const lacksRecords = assessment.remarks.some(
       ({ topic, value }) => topic === "not_shown" && LEFT_OUT.includes(value),
     );
-    const comparison = {
-      source: new URL(gateway).host,
-      ...(await verifyAnswer(answer, policy, held)),
-      is_whole: kind !== "crossing" || !lacksRecords,
-    };
+    const { followsStandings, ...proven } = await verifyAnswer(answer, policy, held);
+    const is_whole = followsStandings && (kind !== "crossing" || !lacksRecords);
+    const comparison = { source: new URL(gateway).host, ...proven, is_whole };
     return {
       ...report,
       assessment: assessed({ ...assessment, comparisons: [comparison] }),
@@ -111,7 +89,8 @@ async function accepted(policy, note) {
 }
 
 // docs/reference/proof-formats.md, "Freshness proof".
-async function verifyAnswer(answer, policy, { tree, records }) {
+async function verifyAnswer(answer, policy, held) {
+  const { tree, tripKey, recordKeys } = held;
   const parts = decode(answer, MAX_ANSWER_BYTES);
   const [tag, note, consistency, blockBytes, path, states] = Array.isArray(parts) && parts.length === 6 ? parts : [];
   const isBytes = (each) => each instanceof Uint8Array;
@@ -122,6 +101,7 @@ async function verifyAnswer(answer, policy, { tree, records }) {
     isBytes(row[2]);
   if (tag !== TAG || ![note, blockBytes].every(isBytes) || !Array.isArray(states) || !states.every(isState))
     throw new Malformed(`expected [${TAG}, checkpoint, consistency proof, block record, path, states]`);
+  const [records, followsStandings] = toCompare(held, new Map(states));
   const [head, block, keys] = [await accepted(policy, note), parseBlock(blockBytes), [...records.keys()].sort()];
   await verifyConsistency(tree, head, hashesOf(consistency));
   await verifyInclusion(head.size - 1n, head.size, await leafHash(blockBytes), hashesOf(path), head.root);
@@ -133,7 +113,17 @@ async function verifyAnswer(answer, policy, { tree, records }) {
     const value = records.get(key);
     if ((valueHash && hex(valueHash)) !== (value && hex(await sha256(value)))) changed.push(key);
   }
-  return { as_of_ms: block.time_ms, changed };
+  const named = changed.filter((key) => followsStandings || key !== tripKey).map((key) => recordKeys.get(key) ?? key);
+  return { as_of_ms: block.time_ms, changed: [...new Set(named)], followsStandings };
+}
+
+// Return what the answer must be about, and whether that decides the trip's verdict today.
+function toCompare({ records, tripKey, projected }, hashes) {
+  if (!tripKey) return [records, true];
+  // A gateway of release 0.14.0 knows no rows.
+  if (!hashes.has(tripKey)) return [records, false];
+  const hasRowsNow = hashes.get(tripKey) !== null;
+  return hasRowsNow && projected ? [projected, true] : [new Map([...records, [tripKey, null]]), !hasRowsNow];
 }
 
 // RFC 9162 section 2.1.4.2.

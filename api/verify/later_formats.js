@@ -5,7 +5,7 @@ import { NOT_AUTHENTIC } from "./assessment.js";
 import { concat, decode, encodedMembers, head, Malformed, spellBytes, spellText } from "./cbor.js";
 
 // For each family of files, the newest version that has each number of members.
-const VERSIONS = { crossing: { 6: 1, 7: 2, 8: 6 }, status: { 7: 1 }, journey: { 2: 1 } };
+const VERSIONS = { crossing: { 6: 1, 7: 2, 8: 7 }, status: { 7: 1 }, journey: { 2: 1 } };
 const MAX_BYTES = 16 * 1024 * 1024;
 
 // Return the file in a known format if it claims a later one, and otherwise null.

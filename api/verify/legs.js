@@ -6,13 +6,14 @@ import { decode, hex } from "./cbor.js";
 import { declaredTotals, HS_DIGITS } from "./quantities.js";
 import { readRecord } from "./records.js";
 import { isAdverse } from "./remarks.js";
+import { withExcerpts } from "./standings.js";
 import { DEFAULT_PARAMETERS } from "./tables.js";
 import { readTimeline } from "./timeline.js";
 
 const CITATION_KIND = "crossing certificate";
 const MAX_RECORD_BYTES = 1024 * 1024;
 // Positions in a declaration's record (contracts/declaration/record.py).
-const [VERSION, HOME_COUNTRY, LODGED_MS, CONTENT, EXTENSION] = [3, 5, 10, 16, 28];
+const [VERSION, HOME_COUNTRY, LODGED_MS, CONTENT, MOVEMENTS_OPEN, EXITS, EXTENSION] = [3, 5, 10, 16, 24, 25, 28];
 
 export const sorted = (names) => [...new Set(names)].sort();
 export const sum = (numbers) => [...numbers].reduce((total, each) => total + each, 0);
@@ -86,16 +87,6 @@ function listedCodes(summary) {
   ]);
 }
 
-// Return the tariff code, net mass and description of each item in a declaration's record.
-export const itemsOf = (value) =>
-  contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).items.map(({ hs, mass_g = 0, description = "" }) => [
-    hs,
-    mass_g,
-    description,
-  ]);
-
-export const grossMassOf = (value) => contentOf(decode(value, MAX_RECORD_BYTES)[CONTENT]).gross_mass_g;
-
 // Return when the destination side last got custody, or null if it never had it.
 export const lastHandover = ({ custody, destination }) =>
   custody.findLast(({ authority }, at) => authority === destination && custody[at - 1]?.authority !== destination);
@@ -127,6 +118,8 @@ function declaredGoods(genesis, ucr, value) {
     version: record[VERSION],
     lodged_ms: record[LODGED_MS],
     movements: [...gone, ...underWay].map(([mrn]) => mrn),
+    // An excerpt of the record only counts them.
+    unnamed_movements: record[EXTENSION]?.[0] ? 0 : record[MOVEMENTS_OPEN] + record[EXITS],
   };
 }
 
@@ -190,7 +183,7 @@ export function legOf({ mrn, record: [value], genesis, entries, states }, { as_o
   const timeline = readTimeline(value);
   const transport = transportOf(mrn, value, timeline);
   const countryOf = (authority) => genesis.authorities.find(({ name }) => name === authority)?.country ?? "";
-  const records = new Map(states);
+  const records = withExcerpts(mrn, timeline?.declarations ?? [], states);
   const declared = (ucr) => {
     const record = records.get(`declaration/${ucr}`);
     return record ? declaredGoods(founding, ucr, record) : null;

@@ -1,8 +1,8 @@
 // Finds who has lifted a refusal of a truck's goods (contracts/verdict/lifted_refusals.py). Tests compare the two.
 
 import { hex } from "./cbor.js";
+import { haveEndedAbroad } from "./export_facts.js";
 import { isLot } from "./imports.js";
-import { haveEndedAbroad } from "./objections.js";
 import { classified } from "./remarks.js";
 import { PROCEDURE_MARKS, REFUSING, REFUSING_REASON_CODES } from "./tables.js";
 

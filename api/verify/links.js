@@ -36,9 +36,16 @@ export class Links {
 
   citedLeg = (citation) => this.legs.find(({ at }) => at === this.positionOf(citation));
   carrying = (goods) => this.legs.filter((leg) => shown(leg).includes(goods));
+
+  // Return the absent movements of an onward declaration, with an empty text for any that no file names.
   // Each truck of a first declaration may make its own journey.
-  missingTrucks = ({ genesis, citations, movements }) =>
-    movements.filter((mrn) => citations.length && this.legs.every(({ movement }) => movement !== `${genesis} ${mrn}`));
+  missingTrucks(goods) {
+    const { genesis, citations, movements, unnamed_movements } = goods;
+    if (!citations.length) return [];
+    const absent = movements.filter((mrn) => this.legs.every(({ movement }) => movement !== `${genesis} ${mrn}`));
+    const lacksUnnamed = unnamed_movements > new Set(this.carrying(goods).map(({ movement }) => movement)).size;
+    return lacksUnnamed ? [...absent, ""] : absent;
+  }
 
   *gaps() {
     for (const [at, { leg, mrn }] of this.checked.entries()) {
@@ -70,7 +77,8 @@ export class Links {
       else if (this.latest.indexOf(cited) >= at) yield difference("order", numberOf(citation));
     }
     if (!this.isKnown) return;
-    for (const mrn of this.missingTrucks(goods)) yield difference("missing_truck", ucr, "", mrn);
+    for (const mrn of this.missingTrucks(goods))
+      yield difference(mrn ? "missing_truck" : "missing_unnamed_truck", ucr, "", mrn);
     const isCited = this.declared.some((each) =>
       each.citations.some((c) => c.ucr === ucr && this.positionOf(c) === at),
     );

@@ -2,16 +2,19 @@
 // (contracts/proofs/assessment/certificate.py). Tests compare the two.
 
 import { accountOf, deliveredEarly } from "./account.js";
-import { importStatus } from "./imports.js";
-import { readDeclaration } from "./later_events.js";
-import { crossedAt, grossMassOf, itemsOf } from "./legs.js";
-import { DEFAULT_PARAMETERS, PILOT_POSTS, PLACES } from "./tables.js";
+import { readDeclaration } from "./export_facts.js";
+import { importFacts, importLine, isForDisposal } from "./imports.js";
+import { crossedAt } from "./legs.js";
+import { DISPLAY, truckKey } from "./standing_rows.js";
+import { concerns, StoredStandings } from "./standings.js";
+import { DEFAULT_PARAMETERS, PILOT_POSTS, PLACES, STANDING_ROWS } from "./tables.js";
+import { named } from "./timeline.js";
 
 const MAX_ITEMS_NAMED = 3;
 const MAX_DESCRIPTION_CHARS = 80;
 
 // `declarations` maps each UCR to its record, or to null.
-export function overviewOf(genesis, movement, declarations) {
+export function overviewOf(genesis, movement, declarations, states) {
   const masses_g = new Map();
   // Before `escort` 4, the record has no account of the goods.
   for (const { ucr, status, mass_g, undeclared } of movement.timeline ? accountOf(movement.timeline) : [])
@@ -25,10 +28,14 @@ export function overviewOf(genesis, movement, declarations) {
     mrn: movement.mrn,
     vehicle: vehicleAt(movement, crossed_ms),
     carrier: movement.carrier,
-    goods: [...declarations].map(([ucr, value]) => ({
-      ...goodsOf(ucr, masses_g.get(ucr) ?? null, value, codesOf(movement.timeline, ucr)),
-      imported: value ? importStatus(readDeclaration(value), movement.mrn) : null,
-    })),
+    goods: [...declarations].map(([ucr, value]) =>
+      goodsOf(
+        ucr,
+        masses_g.get(ucr) ?? null,
+        displaysOf(ucr, value, movement.mrn, states),
+        codesOf(movement.timeline, ucr),
+      ),
+    ),
     exit_post: placeOf(corridor, movement.exit_post),
     entry_post: placeOf(corridor, movement.entry_post),
     crossed_ms,
@@ -78,12 +85,45 @@ export function itemName(description, code) {
   return short ? `${short} (HS ${code})` : `HS ${code}`;
 }
 
-function goodsOf(ucr, mass_g, value, codes) {
-  const declared = value ? itemsOf(value) : [];
-  const named = declared.filter(([code]) => codes.some((hs) => code.startsWith(hs) || hs.startsWith(code)));
-  const all = named.length ? named : declared;
-  const items = all.slice(0, MAX_ITEMS_NAMED).map(([code, , description]) => itemName(description, code));
-  return { ucr, mass_g, items, more_items: all.length - items.length, declared_g: value ? grossMassOf(value) : null };
+// Return what is printed of an export for this truck, as display rows. The first has what every truck gets.
+function displaysOf(ucr, value, mrn, states) {
+  if (!value) {
+    // Unless the absence of the truck's own row is proven, the line on the imports could omit a refusal.
+    const [forAll, own] = states.has(truckKey(mrn, ucr, DISPLAY)) ? new StoredStandings(states).displays(ucr, mrn) : [];
+    return forAll ? [forAll, own].filter(Boolean) : [];
+  }
+  const record = readDeclaration(value);
+  const { items, gross_mass_g } = record.content;
+  const display = {
+    ...{ number: record.number, gross_mass_g },
+    facts: [...importFacts(record)].filter(concerns(mrn)),
+    is_for_disposal: isForDisposal(record, mrn),
+    items: items.map(({ hs, description = "" }) => [hs, description]),
+    imports: importLine(record),
+  };
+  return [display];
+}
+
+function goodsOf(ucr, mass_g, displays, codes) {
+  const { items: declared = [], number = "", gross_mass_g: declared_g = null } = displays[0] ?? {};
+  const loaded = declared.filter(([code]) => codes.some((hs) => code.startsWith(hs) || hs.startsWith(code)));
+  const all = loaded.length ? loaded : declared;
+  const items = all.slice(0, MAX_ITEMS_NAMED).map(([code, description]) => itemName(description, code));
+  const imported = displays.length ? importStatus(displays) : null;
+  return { ucr, mass_g, items, more_items: all.length - items.length, declared_g, imported, number };
+}
+
+function importStatus(displays) {
+  const disposals = displays.map((each) => each.is_for_disposal).filter((each) => each !== null);
+  const figures = displays
+    .flatMap(({ facts }) => facts)
+    .filter(({ topic }) => ["figures", "import_total"].includes(topic));
+  return {
+    ...named(STANDING_ROWS.import_line, displays[0].imports),
+    is_refused: disposals.length > 0,
+    differences: [...new Set(figures.map(({ value }) => value))].sort(),
+    is_for_disposal: disposals.includes(true),
+  };
 }
 
 // Return the posts and zones of a ledger's founding (contracts/corridors/in_force.py).

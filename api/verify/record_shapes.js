@@ -2,11 +2,13 @@
 // Tests compare the two.
 
 import { decode } from "./cbor.js";
+import { DISPLAY, hasLaterVersion, STANDINGS } from "./standing_rows.js";
 import { RECORD_SHAPES } from "./tables.js";
 
 const MAX_RECORD_BYTES = 1024 * 1024;
 
 export function hasUnknownField(key, raw) {
+  if (raw !== null && [STANDINGS, DISPLAY].some((kind) => key.startsWith(kind))) return hasLaterVersion(raw);
   const [contract] = key.split("/");
   if (raw === null || !Object.hasOwn(RECORD_SHAPES, contract)) return false;
   const value = decode(raw, MAX_RECORD_BYTES);

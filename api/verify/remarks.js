@@ -2,11 +2,14 @@
 // (contracts/verdict/remarks.py). Tests compare the two.
 
 import { accountOf, balanceOf } from "./account.js";
-import { decode, hex } from "./cbor.js";
+import { hex } from "./cbor.js";
 import { isResolved, lastDeliveryRuling } from "./cures.js";
 import { isUncorroborated, unruledHandover, wasHeldAt } from "./dismissals.js";
-import { crossedAt, grossMassOf } from "./legs.js";
+import { crossedAt } from "./legs.js";
+import { fact, unlessOrdinary } from "./standing_rows.js";
+import { remarksOf } from "./standings.js";
 import {
+  ADVERSE_STEPS,
   BY_CUSTOMS,
   DECISIONS,
   ENDINGS,
@@ -19,9 +22,6 @@ import {
 } from "./tables.js";
 import { equipmentAt, withoutPlaceholder, witnessedFacts } from "./witnesses.js";
 
-const MAX_RECORD_BYTES = 1024 * 1024;
-// A position in a declaration's record (contracts/declaration/record.py).
-const EXTENSION = 28;
 const EXCESS_MARGIN_G = 500_000;
 export const isAdverse = ({ severity }) => ["critical", "major", "minor"].includes(severity);
 export const stands = (remark) => isAdverse(remark) && !remark.resolved;
@@ -78,9 +78,11 @@ function* ofTimeline(state, timeline, { corrections = [] }) {
   yield* ofMass(timeline);
   yield* ofAllowances(timeline.supplement.additions);
   yield* ofStates(state, timeline);
-  const returns = timeline.steps.filter(({ what }) => what === "sent_back").map(({ statement }) => hex(statement));
-  for (const [statement, seen] of corrections)
-    if (returns.includes(hex(statement))) yield* classified("set_aside", "sent_back", "", { seen });
+  for (const [statement, seen] of corrections) {
+    const undone = timeline.steps.filter((step) => idOf(step.statement) === hex(statement)).map(({ what }) => what);
+    if (undone.some((what) => ADVERSE_STEPS.includes(what)))
+      yield* classified("set_aside", undone.includes("sent_back") ? "sent_back" : "decision", "", { seen });
+  }
   for (const { result } of timeline.rulings) yield* classified("ruling", result);
   if (hasLiveProposal(timeline)) yield* classified("proposal", "ruling");
   for (const [name] of timeline.amendments.flatMap(({ changes }) => changes)) yield* classified("amendment", name);
@@ -89,8 +91,7 @@ function* ofTimeline(state, timeline, { corrections = [] }) {
     ...timeline.rulings.flatMap(({ signatures }) => signatures.map(([, , , code]) => code)),
   ];
   for (const code of reasons.filter(Boolean)) yield* classified("reason", code);
-  for (const note of timeline.notes) yield* ofNote(note);
-  yield* ofDroppedNotes(timeline.notes);
+  yield* remarksOf([...timeline.notes.flatMap((note) => noteFacts(note)), ...droppedNoteFacts(timeline.notes)]);
 }
 
 // A first signature lapses with the next decision (contracts/escort/proposals.py). Its last field is its time.
@@ -103,13 +104,6 @@ function hasLiveProposal({ proposals, steps, readings, custody }) {
 
 export const isFarBeyond = (amount_g, limit_g) =>
   amount_g - limit_g > Math.max(Math.floor(limit_g / 10), EXCESS_MARGIN_G);
-
-// Return goods that crossed far beyond their declaration: after a partial unloading, `escort` 5 records no breach.
-export function ofExcess(timeline, ucr, value) {
-  const crossed = accountOf(timeline).filter((each) => each.ucr === ucr && each.status === "crossed");
-  const [seen, expected] = [crossed.reduce((sum, { mass_g }) => sum + mass_g, 0), grossMassOf(value)];
-  return isFarBeyond(seen, expected) ? classified("breach", "excess", ucr, { expected, seen }) : [];
-}
 
 function ofFinding(timeline, finding) {
   const { number, kind, subject, verdict } = finding;
@@ -143,18 +137,6 @@ function* ofAllowances({ tare_basis, weather_gains = [] }) {
     });
 }
 
-// Return the breach of goods that crossed on a pass during a suspension, which `escort` 7 does not record.
-export function ofSuspension(timeline, ucr, value) {
-  const isReported = timeline?.findings.some(({ kind, subject }) => kind === "unrecognised" && subject === ucr);
-  const handover = isReported ? unruledHandover(timeline) : null;
-  if (handover === null) return [];
-  const gaps = decode(value, MAX_RECORD_BYTES)[EXTENSION]?.[4]?.[4] ?? [];
-  const isBreach = gaps.some(
-    ([since_ms, until_ms]) => since_ms < handover.happened_ms && handover.happened_ms <= until_ms - 1000,
-  );
-  return isBreach ? classified("breach", "unrecognised", ucr) : [];
-}
-
 function ofMass(timeline) {
   const { basis } = balanceOf(timeline);
   if (!timeline.lots.length || basis === "weighed") return [];
@@ -178,14 +160,13 @@ function* ofStates(state, { phase, flags, steps, rulings }) {
   }
 }
 
-export function ofNote({ status, result, authority }, subject = "") {
+export function noteFacts({ status, result, authority }, resolved = false) {
   const value = ["pending", "retracted"].includes(status) ? status : result;
   // A note without an authority only makes earlier verifiers wait for a second source.
-  return authority && value ? classified("note", value, subject) : [];
+  return authority && value ? unlessOrdinary(fact("note", value, { resolved })) : [];
 }
 
-export const ofDroppedNotes = (notes, subject = "") =>
-  notes.length >= MAX_NOTES_KEPT ? notShown("entries", subject) : [];
+export const droppedNoteFacts = (notes) => (notes.length >= MAX_NOTES_KEPT ? [fact("not_shown", "entries")] : []);
 
 // Return the kind of the special case that a statement amounts to, or else its own kind.
 export function specificKind({ kind, payload }) {

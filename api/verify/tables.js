@@ -2475,6 +2475,103 @@ export const APPROVALS = [
   "carrier"
 ];
 
+export const STANDING_VERSION = 1;
+
+export const STANDING_ROWS = {
+  "trip": [
+    "used",
+    "inspections"
+  ],
+  "export": [
+    "salt",
+    "version",
+    "facts",
+    "suspended_ms",
+    "refusal_ms",
+    "returns",
+    "gross_mass_g",
+    "unrecognised"
+  ],
+  "truck": [
+    "salt",
+    "facts",
+    "is_refused"
+  ],
+  "document": [
+    "facts",
+    "decisions",
+    "history",
+    "inspection",
+    "replaces",
+    "replaced_by",
+    "supersedes"
+  ],
+  "export_display": [
+    "salt",
+    "facts",
+    "is_for_disposal",
+    "number",
+    "gross_mass_g",
+    "items",
+    "imports"
+  ],
+  "truck_display": [
+    "salt",
+    "facts",
+    "is_for_disposal"
+  ],
+  "excerpt": [
+    "record",
+    "facts"
+  ],
+  "import_line": [
+    "state",
+    "released_g",
+    "has_every_mass",
+    "exported_g",
+    "is_lot"
+  ]
+};
+
+export const ORDINARY_FACTS = [
+  "declaration cleared",
+  "declaration released",
+  "import cleared",
+  "import declared",
+  "import none",
+  "import released",
+  "import_procedure from_storage",
+  "import_procedure release",
+  "inspection conforms",
+  "note satisfactory",
+  "recognition recognised"
+];
+
+export const NOTICE_FACTS = [
+  "approval_note findings",
+  "figures goods",
+  "figures mass",
+  "import released_on_guarantee",
+  "import_procedure back_to_storage",
+  "import_procedure other",
+  "import_procedure storage",
+  "import_total mass",
+  "note retracted",
+  "set_aside findings"
+];
+
+export const ADVERSE_STEPS = [
+  "cancelled",
+  "handover_refused",
+  "disputed",
+  "returned",
+  "sent_back",
+  "held",
+  "aborted",
+  "discrepancy",
+  "recovery"
+];
+
 export const DOCUMENT_CHANGES_KEPT = 32;
 
 export const DOCUMENT_TRUCKS_KEPT = 64;
@@ -3257,6 +3354,7 @@ export const TOPICS = {
     "words": "remark.set_aside",
     "values": {
       "sent_back": "notice",
+      "decision": "notice",
       "findings": "notice"
     },
     "curable": []
@@ -3352,6 +3450,7 @@ export const TOPICS = {
       "not_crossed": "pending",
       "missing_leg": "not_shown",
       "missing_truck": "not_shown",
+      "missing_unnamed_truck": "not_shown",
       "missing_start": "not_shown",
       "missing_end": "not_shown",
       "repeated": "not_shown",

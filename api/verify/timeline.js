@@ -237,12 +237,12 @@ export const documentRowKeys = (mrn) => [`documents/used/${mrn}`, `documents/for
 export const documentOf = (value) => named(DOCUMENT, decode(value, MAX_RECORD_BYTES).slice(1));
 export const listsDocuments = (mrn, states) => documentRowKeys(mrn).every((key) => states.has(key));
 
-// Return the ids of the documents that a movement used, and of those that were presented for it.
+// Return the id and the UCR of each document that a movement used, and the ids of those that were presented for it.
 export function documentRows(mrn, states) {
   const [used, presented] = documentRowKeys(mrn).map((key) =>
     states.get(key) ? decode(states.get(key), MAX_RECORD_BYTES) : [],
   );
-  return [used.filter((_, at) => at % 3 === 0), presented];
+  return [used.flatMap((name, at) => (at % 3 ? [] : [[name, used[at + 1]]])), presented];
 }
 
 // Return the documents among a certificate's records, which are in the order of their keys.
@@ -261,13 +261,15 @@ function provenDocuments(mrn, states) {
 
 // Return the ids of a movement's documents, from its lists or else from the documents' own records.
 export function documentIds(mrn, states) {
-  return listsDocuments(mrn, states) ? [...new Set(documentRows(mrn, states).flat())] : provenDocuments(mrn, states);
+  if (!listsDocuments(mrn, states)) return provenDocuments(mrn, states);
+  const [used, presented] = documentRows(mrn, states);
+  return [...new Set([...used.map(([name]) => name), ...presented])];
 }
 
 // Return the supporting documents of a movement, or null if the certificate has none of them and does not list them.
-export function supportingDocuments(mrn, states) {
+export function supportingDocuments(mrn, states, isComplete) {
   const ids = documentIds(mrn, states);
-  if (!listsDocuments(mrn, states) && !ids.length) return null;
+  if (!isComplete && !ids.length) return null;
   return ids.map((id) => {
     const value = states.get(`document/${id}`);
     if (!value) return text("document_unproven", { id });

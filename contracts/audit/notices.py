@@ -30,10 +30,10 @@ from comity._contracts.kernel.working_set import Record, Row, StateView, Working
 from comity._contracts.official_documents.record import load_document
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.terminal_steps import is_customs_lane, is_yard
+from comity._contracts.standing.notes import findings_with_clearances
 from comity._contracts.verdict.cures import is_correction
-from comity._contracts.verdict.documents import findings_with_clearances
 from comity._contracts.verdict.remark import Remark
-from comity._contracts.verdict.remarks import of_breaches, undone_returns
+from comity._contracts.verdict.remarks import of_breaches, undone_decisions
 from comity._contracts.verdict.witnesses import unwitnessed_remarks
 from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
@@ -91,7 +91,7 @@ class NoticingWorkingSet(WorkingSet):
         elif statement is not None and statement.kind == "escort.note":
             notices += _of_lift(self, statement)
         elif statement is not None and statement.kind == "escort.undo":
-            notices += _of_undone_return(self, statement)
+            notices += _of_undone_decision(self, statement)
         elif statement is not None and statement.kind == "document.note":
             notices += _of_cleared_findings(self, statement)
         elif statement is not None and statement.kind == FREE_TRUCKS:
@@ -230,11 +230,12 @@ def _of_lift(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
         yield Notice(Category.CORRECTIONS, "hold_lifted", statement.sub, lifter, (statement.iss,))
 
 
-def _of_undone_return(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+def _of_undone_decision(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
     record = cast(Movement, load_movement(working, statement.sub))
-    for undone in undone_returns(record):
+    for undone, is_return in undone_decisions(record):
         if undone.statement == statement.payload["statement"]:
-            yield Notice(Category.CORRECTIONS, "return_undone", statement.sub, "", (statement.iss,), undone.reason)
+            what = "return_undone" if is_return else "decision_undone"
+            yield Notice(Category.CORRECTIONS, what, statement.sub, "", (statement.iss,), undone.reason)
 
 
 def _of_cleared_findings(working: WorkingSet, statement: Statement) -> Iterator[Notice]:

@@ -2,19 +2,21 @@
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 from itertools import takewhile
 from typing import Literal, NamedTuple
 
-from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
+from comity._contracts.declaration.additions import CANCELLED, MAX_IMPORTS_KEPT, UNDER_CONTROL, ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_far_beyond
 from comity._contracts.declaration.import_coverage import (
     imported_items,
-    is_superseded,
+    is_released_whole,
     released_once_g,
     releases_of,
     stated_mass_g,
 )
 from comity._contracts.declaration.open_refusals import may_refuse
+from comity._contracts.declaration.procedure_marks import is_return
 from comity._contracts.declaration.record import Declaration, load_declaration, number_key
 from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.kernel.working_set import WorkingSet
@@ -40,8 +42,8 @@ def import_conflicts(record: Declaration) -> Iterator[ImportConflict]:
     may_have_any_goods = not chapters.isdisjoint(NATIONAL_CHAPTERS)
     chapters.update(NATIONAL_CHAPTERS)
     for declared in record.all_imports:
-        others = {item.hs for item in imported_items(declared.figures) if item.hs[:CHAPTER_DIGITS] not in chapters}
-        if others and not may_have_any_goods:
+        if not (may_have_any_goods or _chapters_in(declared.figures) <= chapters):
+            others = {item.hs for item in imported_items(declared.figures) if item.hs[:CHAPTER_DIGITS] not in chapters}
             yield ImportConflict("goods", (declared,), ", ".join(sorted(others)))
         if is_far_beyond(mass_g := stated_mass_g(declared), content.gross_mass_g):
             yield ImportConflict("mass", (declared,), mass_g)
@@ -53,6 +55,11 @@ def import_conflicts(record: Declaration) -> Iterator[ImportConflict]:
         yield ImportConflict("total", tuple(releases), released_g)
 
 
+@lru_cache(2 * MAX_IMPORTS_KEPT)  # each import of a lot has validators read them all
+def _chapters_in(figures: bytes | None) -> frozenset[str]:
+    return frozenset(item.hs[:CHAPTER_DIGITS] for item in imported_items(figures))
+
+
 def has_unconfirmed_conflict(record: Declaration) -> bool:
     """Return whether the partner has yet to correct a contradiction, or to confirm it by a note."""
     return not all(_is_confirmed(record, conflict.imports) for conflict in import_conflicts(record))
@@ -60,9 +67,10 @@ def has_unconfirmed_conflict(record: Declaration) -> bool:
 
 def differing_numbers(record: Declaration, working: WorkingSet) -> Iterator[str]:
     """Yield each import that is refused or examined here but not on another export, until a remark confirms that."""
+    is_released_again = bool(record.all_imports) and is_released_whole(record)
     for declared in record.all_imports:
         decision = _adverse_decision(declared)
-        is_replaced = declared.state == CANCELLED and is_superseded(record, declared)
+        is_replaced = is_released_again and declared.state == CANCELLED and not is_return(declared)
         if decision is None or is_replaced or _is_confirmed(record, (declared,)):
             continue
         # A cancellation takes its export off this row, so only the export with the bad news can find the others.

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.declaration.views import declaration_tasks
+from comity._contracts.document.late_findings import late_findings_tasks, late_findings_tasks_of_export
 from comity._contracts.document.recall import sides_to_tell
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reservation_status
@@ -65,6 +66,7 @@ def _tasks(record: OfficialDocument, working: WorkingSet) -> Iterator[Task]:
     for authority in unaware_of_overdraft(working, record) if contract_version(working, "document") >= 3 else ():
         yield _alert(record.subject, "overdrawn", authority)
     yield from note_tasks(notes_of(record.notes))
+    yield from late_findings_tasks(record, working)
 
 
 def _alerts_of_movement(record: Movement, working: WorkingSet) -> Iterator[Task]:
@@ -104,7 +106,7 @@ LISTING = Listing(
     _summary,
     _tasks,
     names=("number", "name"),
-    adds_tasks={"escort": _alerts_of_movement},
+    adds_tasks={"escort": _alerts_of_movement, "declaration": late_findings_tasks_of_export},
     prioritises={"declaration": _declaration_priority, "escort": _movement_priority},
     ignores=("finished", "flagged"),
     states=_STATUSES,

@@ -49,7 +49,11 @@ def was_held_at(timeline: Timeline, time_ms: int) -> bool:
 
 def was_suspended_at(declaration: Declaration, time_ms: int) -> bool:
     """Return whether a time lies in a gap of the recognition that has ended. One that lasts is adverse by itself."""
-    return any(since_ms < time_ms <= until_ms - 1000 for since_ms, until_ms in declaration.additions.unrecognised)
+    return is_in_gap(declaration.additions.unrecognised, time_ms)
+
+
+def is_in_gap(gaps: tuple[tuple[int, int], ...], time_ms: int) -> bool:
+    return any(since_ms < time_ms <= until_ms - 1000 for since_ms, until_ms in gaps)
 
 
 def unruled_handover(timeline: Timeline) -> Step | None:

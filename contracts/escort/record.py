@@ -172,6 +172,10 @@ def restore_previous(record: Movement) -> Movement:
     return record.amended(before=None, **changes)
 
 
+def shortages_key(mrn: str) -> str:
+    return f"shortages/{mrn}"
+
+
 def movement_key(mrn: str) -> str:
     return f"escort/{mrn}"
 

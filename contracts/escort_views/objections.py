@@ -12,7 +12,9 @@ from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import OFFICER, SYSTEM
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.standing.exports import project_export
 from comity._contracts.verdict.objections import handover_ms, is_in_doubt
+from comity._contracts.verdict.standings import TruckExport
 
 _DESCRIPTIONS = {
     objections.REFUSAL: "the goods of {mrn} are refused",
@@ -53,7 +55,12 @@ def review_objections(export: Declaration, working: WorkingSet) -> ObjectionRevi
     standing = [each for each in listed if not freeing.has_closed(each.number)]
     if not freeing.has_closed(freeing.last_refusal):
         standing += [Objection(0, objections.REFUSAL, mrn) for mrn in sorted(refused)]
-    waiting = [truck.plan.mrn for truck in crossed_trucks(export, working) if is_in_doubt(truck, export, freeing)]
+    standing_of_export = project_export(export, working)
+    waiting = [
+        truck.plan.mrn
+        for truck in crossed_trucks(export, working)
+        if is_in_doubt(truck, TruckExport(export.ucr, standing_of_export, truck.plan.mrn in refused), freeing)
+    ]
     if waiting and not standing:
         standing = [Objection(0, objections.EARLIER_RETURN)]
     return ObjectionReview(total, standing, waiting)
@@ -61,9 +68,9 @@ def review_objections(export: Declaration, working: WorkingSet) -> ObjectionRevi
 
 def freeing_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
     # Most exports end here, so that their listing does not depend on every truck.
-    # Only a truck under way can add these rows unnoticed, so an export without one need not watch them for ever.
+    # News about an ended trip can bring an objection at any time, but only a truck under way can be given up.
     has = working.has if export.consignment and export.consignment.under_way else working.has_untracked
-    has_record = has(objections.objections_key(export.ucr)) or has(given_up_trips_key(export.ucr))
+    has_record = working.has(objections.objections_key(export.ucr)) or has(given_up_trips_key(export.ucr))
     if not (has_record or objections.refused_trucks(export)):
         return
     review = review_objections(export, working)

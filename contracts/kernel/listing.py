@@ -27,6 +27,10 @@ TASK_REASONS = {
         "an approved procedure may refuse goods; cancel its import, and name the trucks that stay refused"
     ),
     "objection": "{detail}; refuse the trucks that have those goods, and free the others",
+    "late_findings": (
+        "goods of {about} went home, and may have crossed on {detail}; refuse the trucks that have them, "
+        "then add a remark"
+    ),
     "import_conflict": "the figures contradict the export; a remark that quotes the import's number confirms them",
     "shared_import_differs": "{about} covers other exports; decide there too, or quote it in a remark if they differ",
     "check_producers": "check that each item of the goods list has an approved producer",
@@ -50,8 +54,9 @@ class Task:
     - `events`: the statements that would complete it. The first goes forward, and the others are its alternatives.
     - `code`: why it is there, as a key of `TASK_REASONS`. It is empty for an ordinary next step.
     - `about`: the id of the document or recall that it concerns, or the number of a shared import.
-    - `detail`: a document's status, a recall's reason or its number of missing notes, an objection, or why a
-      signature does not count.
+    - `detail`: a document's status, a recall's reason or its number of missing notes, an objection, the trucks that
+      may have a document's goods (`…` stands for those that the export no longer lists), or why a signature does not
+      count.
 
     `event` and `reason` say the same in English, such as `recognise or refuse`. Urgent tasks come first.
     """

@@ -307,6 +307,11 @@ class Outcome(IntEnum):
     WEATHER_NEEDS_SECOND_OFFICER = 574
     WEATHER_NOTE_REFERENCE_UNKNOWN = 575
 
+    STANDING_UNKNOWN = 580
+    STANDING_ALREADY_DERIVED = 581
+    STANDING_TRANSITION_NOT_ALLOWED = 582
+    STANDING_TRIP_UNKNOWN = 583
+
     # The ledger uses a contract version that this program lacks, so it must not execute that contract.
     CONTRACT_VERSION_UNKNOWN = 900
     # A record would exceed the state's size limit.

@@ -20,7 +20,8 @@ From `escort` 4 the history is in the movement's record, so the record is requir
 
 "comity.crossing.v4" has the same elements. It is the tag of a certificate whose seals release 0.3.0 would misreport,
 so that this release refuses it. "comity.crossing.v5" does the same for an account that release 0.4.0 would misreport,
-and "comity.crossing.v6" for a truck in doubt that release 0.13.0 would judge too well. No verdict depends on the tag.
+"comity.crossing.v6" for a truck in doubt that release 0.13.0 would judge too well, and "comity.crossing.v7" for
+standing rows, which release 0.14.0 cannot read. No verdict depends on the tag.
 
 All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records show when each
 statement was written to the ledger. The cosignatures show when each side signed all of it.
@@ -32,16 +33,20 @@ before parsing. For the same checkpoint, entries and record, an archive and a ga
 
 ## The crossing certificate
 
-A crossing certificate has a movement's signed statements under one cosigned checkpoint, with the proven records of the
-movement, its declarations and its documents. It has no positions or attachments. Sealed fields stay hidden, but plates,
-places and times are readable.
+A crossing certificate has a movement's signed statements and its proven record under one cosigned checkpoint. It also
+proves the [standing rows](docs/reference/proofs.md#standing-rows) of the movement's declarations and documents, which
+decide the verdict. It has no positions or attachments. Sealed fields stay hidden, but plates, places and times are
+readable.
 
-A certificate from a gateway has only the records that you may see, and
-[those that `certificate_evidence` adds](docs/explanations/privacy.md#what-a-certificate-shows). So a truck or a
-terminal gets no declarations or documents.
+Everybody who may see the trip gets the same verdict. What else a file shows
+[depends on who fetches it](docs/explanations/privacy.md#what-a-certificate-shows), and on two options:
 
-The record of a declaration or a document also names the other trips that use it. If the certificate's reader must not
-learn of those, fetch it with `--without-declarations`.
+- `--without-declarations` leaves out everything about the declarations and documents but their standing rows.
+- `--with-records` adds the whole records that you may read, and the statements about those declarations. They name the
+  other trips and imports of the lot, and have every note.
+
+Until a trip [has its rows](docs/guides/upgrade.md#derive-the-earlier-trips), its certificate has the whole records that
+you may read instead. If you may not read them all, the verdict is `not_shown` at best.
 
 Officers can decide on many movements in one joint ruling. That ruling's statements would reveal other firms' trips, so
 they are withheld from the certificate. The movement's own record still proves the ruling's result, time and signers.
@@ -58,7 +63,6 @@ from itertools import pairwise
 from typing import Any
 
 from comity._contracts.declaration.import_decisions import Concern, decisions_on
-from comity._contracts.declaration.objections import load_freeing
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import decode_movement
@@ -68,8 +72,8 @@ from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity._contracts.proofs.crossing_history import DECLARATION, ESCORT, is_certificate_kind
 from comity._contracts.verdict.movement import summarise_shown
-from comity._contracts.verdict.objections import is_in_doubt
 from comity._contracts.verdict.remark import verdict_of
+from comity._contracts.verdict.standings import has_rows
 from comity._ledger.cbor import decode, encode
 from comity._ledger.errors import LedgerError, Malformed, Misuse
 from comity._ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TileReader, leaf_hash
@@ -87,7 +91,8 @@ ABRIDGED_TAG = "comity.crossing.v2"
 ABRIDGED_START = b"\x87" + encode(ABRIDGED_TAG)
 TIMELINE_TAG = "comity.crossing.v3"
 _V4_TAG, _V5_TAG, _V6_TAG = "comity.crossing.v4", "comity.crossing.v5", "comity.crossing.v6"
-_TIMELINE_STARTS = tuple(b"\x88" + encode(tag) for tag in (TIMELINE_TAG, _V4_TAG, _V5_TAG, _V6_TAG))
+_V7_TAG = "comity.crossing.v7"
+_TIMELINE_STARTS = tuple(b"\x88" + encode(tag) for tag in (TIMELINE_TAG, _V4_TAG, _V5_TAG, _V6_TAG, _V7_TAG))
 MEDIA_TYPE = "application/vnd.comity.crossing+cbor"
 SUFFIX = ".crossing"
 MAX_CERTIFICATE_BYTES = 4 * 1024 * 1024
@@ -188,9 +193,13 @@ def make_certificate(
         parsed = parse_certificate(raw)
     except Malformed as error:
         raise Misuse(f"cannot build a valid certificate: {error}") from error
-    needs = {_V6_TAG: _needs_format_6, _V5_TAG: _needs_format_5, _V4_TAG: _needs_format_4}
+    needs = {_V7_TAG: _has_rows, _V6_TAG: _needs_format_6, _V5_TAG: _needs_format_5, _V4_TAG: _needs_format_4}
     tag = next((tag for tag, is_needed in needs.items() if is_needed(parsed)), None)
     return raw if tag is None else replace(parsed, timeline_tag=tag).encode()
+
+
+def _has_rows(certificate: Certificate) -> bool:
+    return has_rows(certificate.mrn, {key: value for key, value, _ in certificate.states or ()})
 
 
 def _needs_format_6(certificate: Certificate) -> bool:
@@ -205,17 +214,16 @@ def _needs_format_6(certificate: Certificate) -> bool:
     except UnreadableRecord, Malformed:  # the verifier reports that
         return False
     additions = timeline_of(movement).supplement.additions
+    remarks = summarise_shown(movement, states).remarks
     # That release refuses a record with a field that it does not know.
-    if additions.objections or not any(
-        is_in_doubt(movement, each, load_freeing(working, each.ucr)) for each in exports
-    ):
+    if additions.objections or all(each.topic != "objection" or each.value == "freed" for each in remarks):
         return False
     decisions = (
         decision for each in exports for decision in decisions_on(each, certificate.mrn, additions.predecessors)
     )
     if any(decision.concern == Concern.RELOADED for decision in decisions):
         return False
-    others = [each for each in summarise_shown(movement, states).remarks if each.topic != "objection"]
+    others = [each for each in remarks if each.topic != "objection"]
     return verdict_of(others) in ("yes", "not_shown")
 
 

@@ -18,10 +18,10 @@ never raises an exception. A trusted policy is all that is needed: no network, s
 | 6 | `genesis` | the first entry is this log's genesis record |
 | 7 | `blocks` | every statement has its block record, with heights and times in order |
 | 8 | `story` | the file has the statements that the record names, and no foreign one |
-| 9 | `record` | the records of the movement, its declarations and its documents are proven |
+| 9 | `record` | the movement's record, and the rows or records of its declarations and documents, are proven |
 
-A certificate cannot prove that it has every statement about a declaration. Rely on the declaration's proven record in
-the file, which has the result of them all. The statements' own signatures are not checked either. Both authorities
+A certificate cannot prove that it has every statement about a declaration. Rely on the declaration's proven row or
+record, which has the result of them all. The statements' own signatures are not checked either. Both authorities
 checked them before they cosigned, and an [audit](docs/reference/audit.md) checks them again.
 """
 
@@ -42,6 +42,7 @@ from comity._contracts.proofs.crossing_history import (
 from comity._contracts.proofs.record_shapes import has_unknown_field
 from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._contracts.verdict.movement import summarise
+from comity._contracts.verdict.standings import with_excerpts
 from comity._ledger.errors import LedgerError, Malformed, Untrue, code_of
 from comity._ledger.state.stateproof import verify_state_proof
 from comity._ledger.statement import Statement
@@ -68,7 +69,7 @@ _VERSION_NOT_CHECKED = (
     "whether the ledger had moved to escort 4, under which a reading with a difference stops the truck: without the "
     "record, the statements are read by the rules of version 3"
 )
-_DOCUMENTS_NOT_CHECKED = "supporting documents: this certificate does not list them"
+_DOCUMENTS_NOT_CHECKED = "supporting documents: this certificate does not list them all"
 _WITHHELD = (
     "the statements of a joint ruling on a list of movements: they name the others and are withheld; the record "
     "proves its result, time and signers"
@@ -449,7 +450,7 @@ def _check_recorded_history(report: CertificateReport, certificate: Certificate,
     try:
         history = RecordedHistory(
             record,
-            {key: value for key, value, _ in certificate.states or ()},
+            with_excerpts(record, {key: value for key, value, _ in certificate.states or ()}),
             events,
             last.time_ms,
             checkpoint.size - 1,

@@ -33,7 +33,7 @@ from comity._contracts.declaration.export_trucks import truck_count
 from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.objections import FREE_TRUCKS
-from comity._contracts.declaration.record import Declaration, decode_declaration
+from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity._contracts.escort.record import Movement
 from comity._contracts.proofs.certificate import (
     MAX_CERTIFICATE_BYTES,
@@ -46,9 +46,9 @@ from comity._contracts.proofs.certificate import (
 from comity._contracts.proofs.certificate_check import authority_of, differences
 from comity._contracts.proofs.crossing_history import CrossingHistory
 from comity._contracts.proofs.recorded_history import named_statements
-from comity._contracts.verdict.imports import of_imports
+from comity._contracts.standing.imports import import_facts
 from comity._contracts.verdict.lifted_refusals import changes_imports, of_lifted_refusals
-from comity._contracts.verdict.remark import verdict_of
+from comity._contracts.verdict.standings import with_excerpts
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import Genesis
@@ -281,7 +281,7 @@ def _unrelated_imports(record: Declaration, movement: Movement) -> set[str]:
     if truck_count(record) <= 1:
         return set()
     mrn = movement.plan.mrn
-    related = {remark.subject for remark in of_imports(record, mrn) if verdict_of([remark]) != "yes"}
+    related = {fact.subject for fact in import_facts(record) if not (fact.is_notice or fact.trucks)}
     related.update(declared.number for declared in record.all_imports if mrn in (declared.movements or ()))
     return {declared.number for declared in record.all_imports} - related
 
@@ -303,11 +303,17 @@ class TimelineSelector(StatementSelector):
         needed = [
             each for each in (record.plan.planned_statement, record.custody.since_statement) if each in statements
         ]
-        contents = filter(None, (each.content_statement for each in declarations))
+        # Without its whole record, a declaration has only the statement with its present content, for disclosures.
+        printed = with_excerpts(record, {key: raw for key, raw, _ in states})
+        excerpts = (printed.get(declaration_key(ucr)) for ucr in record.came_with() if ucr not in self._ucrs)
+        shown = [decode_declaration(raw) for raw in excerpts if raw]
+        self.contents = {each.content_statement: each.ucr for each in shown if each.content_statement}
+        contents = (*filter(None, (each.content_statement for each in declarations)), *self.contents)
         self._named: dict[bytes, SelectedStatement | None] = dict.fromkeys((*needed, *contents, *statements))
 
     @property
     def subjects(self) -> tuple[str, ...]:
+        """The subjects all of whose statements it must be given. Of others, it needs only `contents`."""
         return (self._mrn, *self._ucrs)
 
     def add(self, index: int, statement: Statement) -> SelectedStatement | None:

@@ -261,7 +261,7 @@ def _check_evidence(data: bytes, context: Context) -> Verification:
 # A test keeps these equal to `contracts.proofs.certificate.START` and `MAX_CERTIFICATE_BYTES`.
 _CROSSING = b"\x86\x72comity.crossing.v1"
 _ABRIDGED_CROSSING = b"\x87\x72comity.crossing.v2"
-_TIMELINE_CROSSINGS = tuple(b"\x88\x72comity.crossing.v%d" % number for number in (3, 4, 5, 6))
+_TIMELINE_CROSSINGS = tuple(b"\x88\x72comity.crossing.v%d" % number for number in (3, 4, 5, 6, 7))
 _MAX_CROSSING_BYTES = 4 * 1024 * 1024
 
 

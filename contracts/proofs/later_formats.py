@@ -16,7 +16,7 @@ from comity._ledger.cbor import decode, encode
 from comity._ledger.errors import Malformed
 
 # For each family of files, the newest version that has each number of members.
-_VERSIONS = {"crossing": {6: 1, 7: 2, 8: 6}, "status": {7: 1}, "journey": {2: 1}}
+_VERSIONS = {"crossing": {6: 1, 7: 2, 8: 7}, "status": {7: 1}, "journey": {2: 1}}
 _TAG = re.compile(r"comity\.(crossing|status|journey)\.v([1-9][0-9]{0,3})")
 _LATER_PROOF = re.compile(rb"c2sp\.org/tlog-proof@v(?!1\n)[1-9][0-9]{0,3}\n")
 _LATER_EVIDENCE = re.compile(r"comity\.evidence\.v(?!1$)[1-9][0-9]{0,3}")

@@ -25,8 +25,10 @@ from comity._contracts.escort.encoding import PROGRESS_NAMES
 from comity._contracts.escort.record_parts import MovementExtension
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.schema import SHA256_BYTES, Schema, Type
+from comity._contracts.kernel.working_set import decode_part
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.registry.record import LONGER_STARTS, EnrolledKey
+from comity._contracts.standing.rows import DISPLAY, STANDINGS, VERSION
 from comity._ledger.cbor import decode
 
 Shape = Mapping[str, Any]
@@ -141,6 +143,8 @@ SHAPES: Mapping[str, Shape] = {
 
 
 def has_unknown_field(key: str, raw: bytes | None) -> bool:
+    if raw is not None and key.startswith((STANDINGS, DISPLAY)):
+        return bool(decode_part(raw)[0] != VERSION)
     shape = SHAPES.get(key.partition("/")[0])
     if shape is None or raw is None:
         return False

@@ -19,7 +19,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.timeline import Step
 from comity._contracts.kernel.machine import kind_parts
-from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.official_documents.indexes import presented_for_movement
 from comity._contracts.official_documents.record import OfficialDocument, load_document
 from comity._contracts.official_documents.write_offs import DocumentUse, movement_documents
@@ -34,6 +34,7 @@ from comity._contracts.proofs.crossing_history import (
 )
 from comity._contracts.verdict.documents import documents_in
 from comity._contracts.verdict.remarks import document_row_keys
+from comity._contracts.verdict.standings import names_every_document
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement
 
@@ -49,7 +50,7 @@ class SupportingDocument:
     record: OfficialDocument | None
 
 
-def documents_of(mrn: str, states: States) -> list[DocumentUse]:
+def documents_of(mrn: str, states: StateView) -> list[DocumentUse]:
     """Return the documents that a movement used, then those that were only presented for it."""
     working = WorkingSet(states)
     uses = list(movement_documents(working, mrn))
@@ -150,6 +151,8 @@ class RecordedHistory(CrossingHistory):
             working = WorkingSet(states)
             uses = documents_of(self.mrn, states)
             self.documents = [SupportingDocument(use, load_document(working, use.document)) for use in uses]
+        elif names_every_document(self.mrn, states):
+            self.documents, self.lists_documents = self.documents or [], True
 
     def missing_statements(self) -> list[bytes]:
         """Return the ids of the statements that the record names and the certificate lacks."""

@@ -762,6 +762,14 @@ ADVICE: dict[Outcome, Advice] = {
         "A key of an officer who signed this entry is suspended.",
         "Sign again once that key is resumed. Or propose the tare with `revise`, and have a colleague attest it.",
     ),
+    O.STANDING_UNKNOWN: Advice("Nobody has had this trip derived.", "Run `comity upgrade derive`."),
+    O.STANDING_ALREADY_DERIVED: Advice(
+        "The trip has been derived already.", "If it still lacks its rows, tell the operator of the validators."
+    ),
+    O.STANDING_TRANSITION_NOT_ALLOWED: Advice("A derived trip has no further steps.", "Do not send it again."),
+    O.STANDING_TRIP_UNKNOWN: Advice(
+        "There is no such movement, or it has run under `escort` 3 or earlier.", "Check the MRN."
+    ),
     O.WEATHER_UNKNOWN: Advice("No weather was declared under this reference.", "Check the reference."),
     O.WEATHER_ALREADY_DECLARED: Advice("This reference is taken.", "Choose another reference."),
     O.WEATHER_TRANSITION_NOT_ALLOWED: Advice(

@@ -1,62 +1,56 @@
 """Judges a truck by its official documents, as `later_events` describes. `api/verify/documents.js` does the same."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Iterable, Iterator
 
-from comity._contracts.declaration.export_trucks import is_far_beyond
 from comity._contracts.escort.record import Movement
-from comity._contracts.kernel.notes import Note, notes_of
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.official_documents import kinds
-from comity._contracts.official_documents.indexes import movement_index_key, presented_for_movement
-from comity._contracts.official_documents.record import (
-    AWAITING_RECOGNITION,
-    EXPIRED,
-    IN_FORCE,
-    NONE,
-    RECOGNISED,
-    REFUSED,
-    REPLACED,
-    SUSPENDED,
-    VALID,
-    WITHDRAWN,
-    OfficialDocument,
-    load_document,
-    with_replacements,
-)
+from comity._contracts.official_documents.indexes import movement_index_key
+from comity._contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, OfficialDocument, load_document
 from comity._contracts.official_documents.standing import CHANGES_KEPT
-from comity._contracts.official_documents.write_offs import FINISHED_KEPT, movement_documents, uses_key
+from comity._contracts.official_documents.write_offs import FINISHED_KEPT, uses_key
+from comity._contracts.standing.documents import inspection_facts, project_document, trip_documents
+from comity._contracts.standing.rows import DocumentStanding, Fact
 from comity._contracts.verdict.remark import Remark
-from comity._contracts.verdict.remarks import document_row_keys, not_shown, of_dropped_notes
+from comity._contracts.verdict.remarks import document_row_keys, not_shown
+from comity._contracts.verdict.standings import (
+    NamedDocument,
+    ProjectedStandings,
+    Standings,
+    States,
+    StoredStandings,
+    remarks_of,
+)
 from comity._contracts.verdict.table import classified
 
-APPROVALS = (kinds.PRODUCER, kinds.DECLARANT, kinds.CARRIER)
-_ENDS = (EXPIRED, REPLACED)
+type _Chain = dict[str, NamedDocument | None]  # by handle, oldest first
 
 
-def of_documents(record: Movement, states: Mapping[str, bytes | None], crossed_ms: int | None) -> Iterator[Remark]:
-    """Yield the remarks on the documents that a movement used, and on inspections that no finding has taken up."""
-    mrn = record.plan.mrn
-    working = WorkingSet(states)
+def of_stored_documents(record: Movement, standings: StoredStandings, crossed_ms: int | None) -> Iterator[Remark]:
+    """Judge by a file's rows. A document without its display row has no name."""
+    used, inspections = standings.trip(record.plan.mrn) or ((), ())
+    for handle in used:
+        yield from _of_use(_with_replacements(standings, handle, crossed_ms), record, crossed_ms)
+    for handle in inspections:
+        yield from _of_inspection(standings.document(handle), record, "")
+
+
+def of_documents(record: Movement, states: States, crossed_ms: int | None) -> Iterator[Remark]:
+    """Judge by whole records: the documents that a movement used, and inspections that no finding has taken up."""
+    mrn, standings = record.plan.mrn, ProjectedStandings(states)
     if not all(key in states for key in document_row_keys(mrn)):
         yield from not_shown("documents")
-    for use in movement_documents(working, mrn):
-        yield from _of_use(with_replacements(working, use.document, crossed_ms), record, crossed_ms)
+    used, inspections = trip_documents(standings.working, mrn)
+    for name, _ in used:
+        yield from _of_use(_with_replacements(standings, name, crossed_ms), record, crossed_ms)
     if uses_key(mrn) not in states:
-        yield from _of_unlisted(record, states, crossed_ms)
-    presented: Sequence[str] = presented_for_movement(working, mrn)
+        yield from _of_unlisted(record, standings, crossed_ms)
     if movement_index_key(mrn) not in states:
-        presented = [document.subject for document in documents_in(states) if document.mrn == mrn]
-    taken_up = {each.subject for each in record.timeline.findings} if record.timeline else set()
-    for name in presented:
-        document = load_document(working, name)
-        if document is None:
-            yield from not_shown("document", name)
-        elif name not in taken_up and document.state not in (WITHDRAWN, REPLACED):
-            yield from of_inspection(document)
+        inspections = [document.subject for document in documents_in(states) if document.mrn == mrn]
+    for name in inspections:
+        yield from _of_inspection(standings.document(name), record, name)
 
 
-def documents_in(states: Mapping[str, bytes | None]) -> list[OfficialDocument]:
+def documents_in(states: States) -> list[OfficialDocument]:
     """Return the documents among a certificate's records, in the order of their ids."""
     working = WorkingSet(states)
     prefix = OfficialDocument.key("")
@@ -64,21 +58,32 @@ def documents_in(states: Mapping[str, bytes | None]) -> list[OfficialDocument]:
     return list(filter(None, (load_document(working, name) for name in names)))
 
 
-def _of_unlisted(record: Movement, states: Mapping[str, bytes | None], crossed_ms: int | None) -> Iterator[Remark]:
+def _with_replacements(standings: Standings, listed: str, crossed_ms: int | None) -> _Chain:
+    """Return the document on which a truck crossed and its replacements, up to the first that is absent."""
+    chain = [(listed, standings.document(listed))]
+    while (first := chain[0][1]) and (replaces := first.standing.replaces) and crossed_ms is not None:
+        if replaces[1] <= crossed_ms:
+            break
+        chain.insert(0, (replaces[0], standings.document(replaces[0])))
+    while (last := chain[-1][1]) and (following := last.standing.replaced_by):
+        chain.append((following, standings.document(following)))
+    return dict(chain)
+
+
+def _of_unlisted(record: Movement, standings: ProjectedStandings, crossed_ms: int | None) -> Iterator[Remark]:
     """Judge the documents of a file that lacks the truck's list of them, by the trucks that each record names."""
-    working = WorkingSet(states)
-    documents = documents_in(states)
+    documents = documents_in(standings.states)
     judged: set[str] = set()
     for document in documents:
         # The trucks of a replaced document have moved to its replacement, and are kept up to date only there.
         if not document.replaced_by and record.plan.mrn in dict((*document.under_way, *document.finished)):
-            chain = with_replacements(working, document.subject, crossed_ms)
+            chain = _with_replacements(standings, document.subject, crossed_ms)
             judged.update(chain)
             yield from _of_use(chain, record, crossed_ms)
     for document in documents:
         may_omit_trucks = bool(document.replaced_by) or len(document.finished) >= FINISHED_KEPT
-        if document.subject not in judged and may_omit_trucks and _is_for_truck(document, record):
-            remarks = _of_use(with_replacements(working, document.subject, crossed_ms), record, crossed_ms)
+        if document.subject not in judged and may_omit_trucks and _is_for_truck(document.ucr, document.mrn, record):
+            remarks = _of_use(_with_replacements(standings, document.subject, crossed_ms), record, crossed_ms)
             yield from _as_warnings(remark for remark in remarks if remark.subject not in judged)
 
 
@@ -92,120 +97,50 @@ def _as_warnings(remarks: Iterable[Remark]) -> Iterator[Remark]:
             yield from classified("document_warning", value, remark.subject)
 
 
-def _of_use(chain: Mapping[str, OfficialDocument | None], record: Movement, crossed_ms: int | None) -> Iterator[Remark]:
-    """Judge a document from its newest replacement back. The issuer alone cannot end a decision by replacing it."""
-    recognised: list[OfficialDocument] = []
+def _of_use(chain: _Chain, record: Movement, crossed_ms: int | None) -> Iterator[Remark]:
+    """Judge a document from its newest replacement back."""
+    superseded: set[str] = set()
     lacks_replacement = False
-    for name, document in reversed(list(chain.items())):
+    for handle, document in reversed(chain.items()):
         if document is None:
-            yield from not_shown("document", name)
+            yield from not_shown("document", handle if "/" in handle else "")  # only an id has a slash
             lacks_replacement = True
             continue
-        is_superseded = any(_has_same_goods(each, document) for each in recognised)
-        for remark in of_used_document(document, crossed_ms, is_superseded=is_superseded):
+        standing = document.standing
+        decisions = () if handle in superseded else _as_of_crossing(standing, crossed_ms)
+        for remark in remarks_of((*decisions, *standing.facts), document.name):
             # The replacement that the file lacks may have ended a decision, but it cannot have ended a finding.
             may_have_ended = lacks_replacement and remark.topic == "document"
             yield from _as_warnings([remark]) if may_have_ended else [remark]
-        was_recognised = document.recognition not in (NONE, REFUSED) or document.recognised_until_ms > 0
-        if was_recognised and _is_for_truck(document, record):
-            recognised.append(document)
+        if standing.supersedes and _is_for_truck(*standing.supersedes[1:], record):
+            superseded.update(standing.supersedes[0])
 
 
-def _is_for_truck(document: OfficialDocument, record: Movement) -> bool:
-    return document.ucr in ("", *record.came_with()) and document.mrn in ("", record.plan.mrn)
+def _is_for_truck(ucr: str, mrn: str, record: Movement) -> bool:
+    return ucr in ("", *record.came_with()) and mrn in ("", record.plan.mrn)
 
 
-def _has_same_goods(replacement: OfficialDocument, replaced: OfficialDocument) -> bool:
-    has_codes = all(replacement.match_length(code) is not None for code in replaced.codes)
-    return has_codes and set(replacement.holders) >= set(replaced.holders)
-
-
-def of_used_document(
-    document: OfficialDocument, crossed_ms: int | None = None, *, is_superseded: bool = False
-) -> Iterator[Remark]:
-    """Yield the remarks on one document. Without a crossing, every decision against it counts."""
-    decisions = [] if is_superseded else list(_of_decisions(document))
-    if decisions and crossed_ms is not None and document.applies_to in APPROVALS:
-        decisions = _as_of_crossing(document, decisions, crossed_ms)
-    yield from decisions
-    yield from _of_notes(document)
-    if not document.replaced_by:
-        yield from of_overdraft(document)
-
-
-def _issuers_state(document: OfficialDocument) -> str:
-    """Return the issuer's last decision. An expiry or a replacement overwrites it, so only the history has it then."""
-    if document.state not in _ENDS:
-        return document.state
-    last = next((standing for _, standing in reversed(document.history) if standing not in _ENDS), VALID)
-    return last if last in (SUSPENDED, WITHDRAWN) else VALID
-
-
-def _of_decisions(document: OfficialDocument) -> Iterator[Remark]:
-    state = _issuers_state(document)
-    if state != VALID:
-        resolved = state == SUSPENDED and _is_cleared_after_expiry(document, document.authority)
-        yield from classified("document", state, document.subject, resolved=resolved)
-    if document.recognition not in (NONE, RECOGNISED):
-        resolved = document.recognition == SUSPENDED and _is_cleared_after_expiry(document, document.partner)
-        yield from classified("document", f"recognition_{document.recognition}", document.subject, resolved=resolved)
-
-
-def _is_clearance(note: Note, authority: str) -> bool:
-    return note.result == "satisfactory" and note.authority == authority and not note.status
-
-
-def _is_cleared_after_expiry(document: OfficialDocument, authority: str) -> bool:
-    """An expired document cannot be resumed. An earlier note does not count, or mere waiting would end a suspension."""
-    later = (each for each in notes_of(document.notes) if each.recorded_ms >= document.valid_until_ms)
-    return any(_is_clearance(each, authority) for each in later)
-
-
-def _as_of_crossing(document: OfficialDocument, decisions: list[Remark], crossed_ms: int) -> list[Remark]:
-    """Return the decisions against an approval as notices, if it had not been stopped when the truck crossed."""
-    earlier = [standing for changed_ms, standing in document.history if changed_ms <= crossed_ms]
-    if not earlier and len(document.history) >= CHANGES_KEPT:
-        return not_shown("approval", document.subject)
+def _as_of_crossing(standing: DocumentStanding, crossed_ms: int | None) -> Iterable[Fact]:
+    """Return the decisions, but as notices for an approval that had not been stopped when the truck crossed."""
+    if standing.history is None or crossed_ms is None:
+        return standing.decisions
+    earlier = [state for changed_ms, state in standing.history if changed_ms <= crossed_ms]
+    if not earlier and len(standing.history) >= CHANGES_KEPT:
+        return [Fact("not_shown", "approval")]
     if earlier and earlier[-1] not in (IN_FORCE, AWAITING_RECOGNITION):
-        return decisions
-    standing = (each for each in decisions if not each.resolved)
-    return [notice for each in standing for notice in classified("later_approval", each.value, document.subject)]
+        return standing.decisions
+    return [Fact("later_approval", each.value) for each in standing.decisions if not each.resolved]
 
 
-def findings_with_clearances(notes: Sequence[Note]) -> Iterator[tuple[Note, Note | None]]:
-    """Yield each note with findings, and the one that has resolved it."""
-    for position, note in enumerate(notes):
-        if note.result == "findings":
-            yield note, next((later for later in notes[position + 1 :] if _is_clearance(later, note.authority)), None)
+def _of_inspection(document: NamedDocument | None, record: Movement, subject: str) -> list[Remark]:
+    if document is None:
+        return not_shown("document", subject)
+    name, facts = document.standing.inspection or ("", ())
+    is_taken_up = record.timeline is not None and any(each.subject == name for each in record.timeline.findings)
+    return [] if is_taken_up else remarks_of(facts, name)
 
 
-def _of_notes(document: OfficialDocument) -> Iterator[Remark]:
-    notes = notes_of(document.notes)
-    is_approval = document.applies_to in APPROVALS
-    findings = classified("approval_note" if is_approval else "note", "findings", document.subject)
-    for _, clearance in findings_with_clearances(notes):
-        yield from (replace(each, resolved=clearance is not None) for each in findings)
-        if clearance is not None and not is_approval:
-            yield from classified("set_aside", "findings", document.subject, seen=clearance.by)
-    if not is_approval:
-        if any(note.status == "pending" for note in notes):
-            yield from classified("note", "pending", document.subject)
-        yield from of_dropped_notes(notes, document.subject)
-
-
-def of_overdraft(document: OfficialDocument) -> list[Remark]:
-    used, limit = document.used, document.quantity
-    if limit is None or not (is_far_beyond(used, limit) if document.unit == kinds.MASS else used > limit):
-        return []
-    amounts = (limit, used) if document.unit == kinds.MASS else (str(limit), str(used))
-    return classified("use", "overdrawn", document.subject, expected=amounts[0], seen=amounts[1])
-
-
-def of_inspection(document: OfficialDocument) -> list[Remark]:
-    inspection = document.details().get("inspection")
-    if not inspection:
-        return []
-    found = classified("inspection", inspection["result"], document.subject)
-    for each in inspection.get("findings", ()):
-        found += classified("inspection_finding", each["code"], document.subject)
-    return found
+def of_document(document: OfficialDocument) -> list[Remark]:
+    """Return the remarks on one document, whatever truck may use it. Every decision against it counts."""
+    standing = project_document(document, WorkingSet({}))
+    return remarks_of((*standing.decisions, *standing.facts, *inspection_facts(document)), document.subject)

@@ -1,6 +1,6 @@
 """Finds who has lifted a refusal of a truck's goods. `api/verify/lifted_refusals.js` does the same.
 
-An export's record has only the present lists, so this follows the statements of a certificate.
+An export's record has only the present lists, so this follows the statements of a certificate with whole records.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -12,7 +12,7 @@ from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.procedure_marks import REFUSING, REFUSING_REASON_CODES, procedure_in
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement
-from comity._contracts.verdict.objections import have_ended_abroad
+from comity._contracts.standing.returns import has_listed_exit
 from comity._contracts.verdict.remark import Remark
 from comity._contracts.verdict.table import classified
 from comity._ledger.statement import Statement
@@ -37,7 +37,7 @@ def of_lifted_refusals(movement: Movement, export: Declaration, statements: Iter
     """Yield a notice for each statement that ends a refusal which may have stood against this truck."""
     mrn = movement.plan.mrn
     for statement, before, after in _changed_refusals(export, statements):
-        may_have_concerned = mrn in before or not have_ended_abroad(export, before - after)
+        may_have_concerned = mrn in before or not all(has_listed_exit(export, each) for each in before - after)
         is_lifted_for_all = not (before or after)
         if is_lifted_for_all or (may_have_concerned and mrn not in after):
             number = str(statement.payload["number"])

@@ -26,7 +26,7 @@ The summary's `masses_g` has a mass for each status of
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from typing import NamedTuple, cast
+from typing import NamedTuple
 
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort import record as states
@@ -37,9 +37,10 @@ from comity._contracts.escort.timeline import DELIVERED, MISSING, PLANNED, RETUR
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.verdict import remarks
 from comity._contracts.verdict.crossing import crossing_time_ms, vehicle_at
-from comity._contracts.verdict.later_events import judge_later_events
+from comity._contracts.verdict.later_events import judge_by_records, judge_by_rows
 from comity._contracts.verdict.next_steps import next_steps
 from comity._contracts.verdict.remark import Remark, worst_first
+from comity._contracts.verdict.standings import StoredStandings, has_rows, whole_state
 from comity._contracts.view_types.common import PendingView
 
 PLACES = (*STATUSES, states.SENT_BACK)
@@ -93,9 +94,12 @@ def summarise(
     record: Movement, declarations: Iterable[Declaration] = (), documents: Mapping[str, bytes | None] | None = None
 ) -> MovementSummary:
     """Return the summary. `documents` has the records of the movement's documents, if the reader may see them."""
+    return _summary(record, judge_by_records(record, declarations, documents))
+
+
+def _summary(record: Movement, later_events: Iterable[Remark]) -> MovementSummary:
     timeline, entries, crossed_ms = timeline_of(record), account_of(record), crossing_time_ms(record)
-    found = remarks.of_movement(record)
-    found += judge_later_events(record, entries, crossed_ms, declarations, documents)
+    found = [*remarks.of_movement(record), *later_events]
     return MovementSummary(
         goods=tuple(_consignment(timeline, lot.ucr, entries) for lot in timeline.lots),
         has_loaded=timeline.milestone != states.PLANNED or crossed_ms is not None,
@@ -108,7 +112,12 @@ def summarise(
 
 
 def summarise_shown(record: Movement, related: Mapping[str, bytes | None]) -> MovementSummary:
-    """Return the summary for a reader who has only these related records, with a remark on each that it lacks."""
+    """Return the summary for a reader who has only these related records, with a remark on each that it lacks.
+
+    If they include the trip's row, the rows decide, and whole records are ignored.
+    """
+    if has_rows(record.plan.mrn, related):
+        return _summary(record, judge_by_rows(record, StoredStandings(related)))
     working = WorkingSet(related)
     declarations = {ucr: load_declaration(working, ucr) for ucr in record.came_with()}
     summary = summarise(record, filter(None, declarations.values()), related if record.timeline else None)
@@ -119,20 +128,10 @@ def summarise_shown(record: Movement, related: Mapping[str, bytes | None]) -> Mo
     return summary._replace(remarks=worst_first(found))
 
 
-class _WholeState:
-    """Offers a state in place of a certificate's records. It withholds none."""
-
-    def __init__(self, state: StateView) -> None:
-        self.get = state.get
-
-    def __contains__(self, key: str) -> bool:
-        return True
-
-
 def summarise_in_state(record: Movement, state: StateView) -> MovementSummary:
     """Return the summary as a certificate with all the movement's declarations and documents has it."""
     declarations = (load_declaration(WorkingSet(state), lot.ucr) for lot in timeline_of(record).lots)
-    return summarise(record, filter(None, declarations), cast(Mapping[str, bytes | None], _WholeState(state)))
+    return summarise(record, filter(None, declarations), whole_state(state))
 
 
 def delivered_early_g(timeline: Timeline, ucr: str) -> int:

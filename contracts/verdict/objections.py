@@ -13,23 +13,28 @@ task. No barrier shuts for this doubt.
 | a started trip is turned away, is sent home or leaves goods behind | those handed over later |
 | at a handover, a document is stopped, has findings, or is unused and awaits a result | from that one on |
 
+**A doubt begins when the goods went home, even if the bad news or its statement comes later.** If the trip's record
+does not show that time, as after a shortage at a scale, it begins with that trip's loading. A certificate from before
+the contract `standing` shows only the objections that were on record at its truck's handover. Once 16 further
+objections have followed, a ruling no longer moves that time. If there were more than 16 before the export had its rows,
+all its trucks are in doubt.
+
 A trip that is given up with the reason `vehicle_fault`, `equipment_fault`, `outage`, `data_error` or `checked` is no
 objection. Neither is a lower mass with one of those reasons, `natural_change` or `quantity_differs`. But both count if
 the trip awaits a laboratory then, or ever has findings. A trip that has not started counts only if it has findings, and
 is cancelled or then made lighter. A satisfactory result frees no truck.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 
-from comity._contracts.declaration.import_decisions import possibly_refuses
-from comity._contracts.declaration.objections import Freeing, refused_trucks
-from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.objections import Freeing
 from comity._contracts.escort.account import last_handover
 from comity._contracts.escort.additions import RECORDED_PREDECESSOR
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.verdict.crossing import crossing_time_ms
 from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.standings import TruckExport
 from comity._contracts.verdict.table import classified
 
 
@@ -39,16 +44,10 @@ def handover_ms(movement: Movement) -> int | None:
     return None if handover is None or crossing_time_ms(movement) is None else handover.recorded_ms
 
 
-def have_ended_abroad(export: Declaration, mrns: Collection[str]) -> bool:
-    """An export lists only its latest exits, so it cannot show this of an earlier one."""
-    exits = export.consignment.gone if export.consignment else ()
-    return {mrn for mrn, _ in exits}.issuperset(mrns)
-
-
-def of_objections(movement: Movement, export: Declaration, freeing: Freeing) -> Iterator[Remark]:
+def of_objections(movement: Movement, export: TruckExport, freeing: Freeing) -> Iterator[Remark]:
     """Yield why a truck may have goods to which customs have objected, or else who has freed it."""
     crossed_ms = handover_ms(movement) if movement.timeline else None
-    if crossed_ms is None or movement.plan.mrn in refused_trucks(export):
+    if crossed_ms is None or export.is_refused:
         return
     numbers = dict(_doubts(movement, export, crossed_ms, freeing))
     unanswered = [cause for cause, number in numbers.items() if not freeing.signer_for(number, crossed_ms)]
@@ -60,20 +59,18 @@ def of_objections(movement: Movement, export: Declaration, freeing: Freeing) -> 
         )
 
 
-def _doubts(movement: Movement, export: Declaration, crossed_ms: int, freeing: Freeing) -> Iterator[tuple[str, int]]:
+def _doubts(movement: Movement, export: TruckExport, crossed_ms: int, freeing: Freeing) -> Iterator[tuple[str, int]]:
     """Yield each cause, with the number of the objection that a freeing must cover. Any freeing covers the number 0."""
-    additions = timeline_of(movement).supplement.additions
-    for refusal in (each for each in export.all_imports if each.movements and possibly_refuses(each)):
-        is_cleared_by_time = crossed_ms < refusal.since_ms and not additions.predecessors
-        if not (is_cleared_by_time and have_ended_abroad(export, refusal.movements or ())):
-            yield "refusal", freeing.last_refusal
-            break
-    for each in additions.objections:
-        if each.ucr == export.ucr:
-            yield "earlier", each.number
+    additions, standing = timeline_of(movement).supplement.additions, export.standing
+    if standing.refusal_ms is not None and (crossed_ms >= standing.refusal_ms or additions.predecessors):
+        yield "refusal", freeing.last_refusal
+    numbers = [each.number for each in additions.objections if each.ucr == export.ucr]
+    numbers += [number for number, left_ms in standing.returns if crossed_ms > left_ms]
+    if numbers:
+        yield "earlier", max(numbers)
     if additions.predecessors and RECORDED_PREDECESSOR not in additions.predecessors:
         yield "return", 0
 
 
-def is_in_doubt(movement: Movement, export: Declaration, freeing: Freeing) -> bool:
+def is_in_doubt(movement: Movement, export: TruckExport, freeing: Freeing) -> bool:
     return any(each.value != "freed" for each in of_objections(movement, export, freeing))

@@ -8,24 +8,31 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from comity._contracts.declaration.export_trucks import is_far_beyond
-from comity._contracts.declaration.list_summary import listed_codes
-from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort.account import CROSSED, Entry, account_of, balance_of
+from comity._contracts.escort.account import account_of, balance_of
 from comity._contracts.escort.additions import UNATTESTED
 from comity._contracts.escort.dismissals import is_uncorroborated
-from comity._contracts.escort.holds import unruled_handover, was_held_at, was_suspended_at
+from comity._contracts.escort.holds import unruled_handover, was_held_at
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.record_parts import UndoneDecision
 from comity._contracts.escort.special_cases import specific_kind
 from comity._contracts.escort.timeline import BREACH, JOURNEY, Finding, Timeline
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTED, Note
 from comity._contracts.official_documents.indexes import movement_index_key
 from comity._contracts.official_documents.write_offs import uses_key
+from comity._contracts.standing.notes import dropped_note_facts, note_facts
 from comity._contracts.verdict.cures import is_resolved, last_delivery_ruling
 from comity._contracts.verdict.remark import Remark
-from comity._contracts.verdict.table import DECISIONS, FLAGS, ORDINARY, PENDING, TOPICS, UNKNOWN_VALUE, classified
+from comity._contracts.verdict.standings import remarks_of
+from comity._contracts.verdict.table import (
+    ADVERSE_STEPS,
+    DECISIONS,
+    FLAGS,
+    ORDINARY,
+    PENDING,
+    TOPICS,
+    UNKNOWN_VALUE,
+    classified,
+)
 from comity._contracts.verdict.witnesses import unwitnessed_remarks, without_placeholder
 from comity._ledger.statement import Statement
 
@@ -89,8 +96,8 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     yield from _of_mass(record, timeline)
     yield from _of_allowances(timeline)
     yield from _of_states(record.state, timeline)
-    for undone in undone_returns(record):
-        yield from classified("set_aside", "sent_back", seen=undone.by)
+    for undone, is_return in undone_decisions(record):
+        yield from classified("set_aside", "sent_back" if is_return else "decision", seen=undone.by)
     for ruling in timeline.rulings:
         yield from classified("ruling", ruling.result)
     if live_proposals(timeline):
@@ -102,16 +109,16 @@ def _of_timeline(record: Movement, timeline: Timeline) -> Iterator[Remark]:
     reasons += [each.reason_code for ruling in timeline.rulings for each in ruling.signatures]
     for code in filter(None, reasons):
         yield from classified("reason", code)
-    for note in timeline.notes:
-        yield from of_note(note)
-    yield from of_dropped_notes(timeline.notes)
+    yield from remarks_of(fact for note in timeline.notes for fact in note_facts(note))
+    yield from remarks_of(dropped_note_facts(timeline.notes))
 
 
-def undone_returns(record: Movement) -> list[UndoneDecision]:
-    """Return each time that an officer has undone the decision to send the goods back."""
+def undone_decisions(record: Movement) -> list[tuple[UndoneDecision, bool]]:
+    """Return each adverse decision that an officer has undone, and whether it had sent the goods back."""
     steps = record.timeline.steps if record.timeline else ()
+    adverse = {step.statement for step in steps if step.what in ADVERSE_STEPS}
     returns = {step.statement for step in steps if step.what == "sent_back"}
-    return [each for each in record.extension.corrections if each.statement in returns]
+    return [(each, each.statement in returns) for each in record.extension.corrections if each.statement in adverse]
 
 
 def _of_finding(record: Movement, timeline: Timeline, finding: Finding) -> list[Remark]:
@@ -131,14 +138,6 @@ def _of_allowances(timeline: Timeline) -> Iterator[Remark]:
         yield from classified("mass", UNATTESTED)
     if additions.weather_gains:
         yield from classified("mass", "weather", seen=max(abs(each.mass_g) for each in additions.weather_gains))
-
-
-def of_suspension(timeline: Timeline, record: Declaration) -> list[Remark]:
-    """Return the breach of goods that crossed on a pass during a suspension, which `escort` 7 does not record."""
-    is_reported = any((each.kind, each.subject) == ("unrecognised", record.ucr) for each in timeline.findings)
-    handover = unruled_handover(timeline) if is_reported else None
-    is_breach = handover is not None and was_suspended_at(record, handover.happened_ms)
-    return classified("breach", "unrecognised", record.ucr) if is_breach else []
 
 
 def _of_mass(record: Movement, timeline: Timeline) -> list[Remark]:
@@ -163,30 +162,6 @@ def _of_states(state: str, timeline: Timeline) -> Iterator[Remark]:
             continue
         is_over = (each in TOPICS["movement"].curable or each not in standing) and each not in present
         yield from classified("movement", each, resolved=is_over)
-
-
-def of_note(note: Note, subject: str = "") -> list[Remark]:
-    value = note.status if note.status in ("pending", RETRACTED) else note.result
-    # A note without an authority only makes earlier verifiers wait for a second source.
-    return classified("note", value, subject) if note.authority and value else []
-
-
-def of_dropped_notes(notes: tuple[Note, ...], subject: str = "") -> list[Remark]:
-    return not_shown("entries", subject) if len(notes) >= MAX_NOTES_KEPT else []
-
-
-def of_excess(account: Iterable[Entry], record: Declaration) -> Iterator[Remark]:
-    """Yield goods far beyond their declaration. After a partial unloading, `escort` 5 records no breach for them."""
-    crossed_g = sum(each.mass_g for each in account if (each.ucr, each.status) == (record.ucr, CROSSED))
-    if is_far_beyond(crossed_g, record.content.gross_mass_g):
-        yield from classified("breach", "excess", record.ucr, expected=record.content.gross_mass_g, seen=crossed_g)
-
-
-def declared_items(record: Declaration) -> list[tuple[str, str]]:
-    """Return the tariff code and the description of each goods item. Those of a separate list have no description."""
-    content = record.content.payload()
-    items = [(each["hs"], each.get("description", "")) for each in content.get("goods", ())]
-    return items + [(code, "") for code in (listed_codes(content["goods_list"]) if "goods_list" in content else ())]
 
 
 def document_row_keys(mrn: str) -> tuple[str, str]:

@@ -129,7 +129,7 @@ TOPICS: Mapping[str, Topic] = {
         _values((MAJOR, "refused suspended withdrawn"), (PENDING, "none"), (ORDINARY, "recognised")),
     ),
     "later_recognition": Topic("recognition.state", _values((NOTICE, "suspended"))),
-    # A cancelled import declaration may be a refusal of the goods. `imports` says which trucks it concerns.
+    # A cancelled import declaration may be a refusal of the goods. `standing.imports` says which trucks it concerns.
     "import": Topic(
         "import.state",
         _values(
@@ -156,7 +156,7 @@ TOPICS: Mapping[str, Topic] = {
     "unassigned_import": Topic("remark.unassigned_import", _values((PENDING, "cancelled under_control"))),
     "objection": Topic("remark.objection", _values((PENDING, "refusal earlier return"), (NOTICE, "freed"))),
     # One signature has set bad news aside.
-    "set_aside": Topic("remark.set_aside", _values((NOTICE, "sent_back findings"))),
+    "set_aside": Topic("remark.set_aside", _values((NOTICE, "sent_back decision findings"))),
     "lifted_refusal": Topic("remark.lifted_refusal", _values((NOTICE, "lifted"))),
     "import_total": Topic("remark.figures", _values((NOTICE, "mass"))),
     "request": Topic("remark.request", _values((PENDING, "invalidation amendment"))),
@@ -181,7 +181,8 @@ TOPICS: Mapping[str, Topic] = {
             (CRITICAL, "goods net_mass quantity packages declared_mass mass not_carried cited_twice"),
             (MAJOR, "country route time seals irregular"),
             (PENDING, "not_crossed"),
-            (NOT_SHOWN, "missing_leg missing_truck missing_start missing_end repeated order unlinked"),
+            (NOT_SHOWN, "missing_leg missing_truck missing_unnamed_truck missing_start missing_end"),
+            (NOT_SHOWN, "repeated order unlinked"),
             (NOT_SHOWN, "hidden maybe_older not_compared unweighed"),
             (NOTICE, "vehicle tractor trailer containers resealed unsealed split merged part predates"),
             # Many transit declarations have neither. The gross and net masses are still compared.
@@ -209,6 +210,19 @@ FLAGS: Mapping[str, str | None] = {
     "breach": None,
     "recovery": None,
 }
+
+# The steps that decide against a trip. Undoing one leaves a notice, because a single officer can do that.
+ADVERSE_STEPS = (
+    "cancelled",
+    "handover_refused",
+    "disputed",
+    "returned",
+    "sent_back",
+    "held",
+    "aborted",
+    "discrepancy",
+    "recovery",
+)
 
 # What a statement shows where the file lacks the record that would. Of each topic, the last statement counts. A holder
 # can leave statements out, so these only ever add bad news to a remark that the record is not shown.

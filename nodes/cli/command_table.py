@@ -110,7 +110,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "network": CommandEntry("servers.network:network", "Set up a new network."),
         "restore": CommandEntry("servers.restore:restore", "Restore the ledger from an archive into a new validator."),
         "storage": CommandEntry("servers.storage:storage", "Check or repair the data of a stopped validator."),
-        "upgrade": CommandEntry("servers.upgrade:upgrade", "Show the next step of an upgrade."),
+        "upgrade": CommandEntry("servers.upgrade:upgrade", "Show the next step of an upgrade, and complete it."),
         "validator": CommandEntry("servers.operator:validator", "Run a validator, or set up a new one."),
     },
     "Registrar commands": {

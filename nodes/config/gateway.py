@@ -150,6 +150,7 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
     http, grpc = listen.address("http"), listen.address("grpc")
     metrics = listen.address("metrics") if "metrics" in listen else None
     listen.end()
+    table.flag("certificate_evidence")  # it has no effect, but a stored file that has it must still open
     authority, origin = table.text("authority"), table.text("origin")
     attachments: dict[str, Any] = {"attachments": None, "envelope_keys": (), "copying": None}
     if "attachments" in table:

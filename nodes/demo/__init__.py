@@ -12,7 +12,8 @@ The demo runs the same programs as a real network, checks every result, and list
 4. Both validators of one authority are killed, and a truck loses power. Devices keep signing, and every crossing
    finishes after the restart.
 5. With all servers stopped, the proofs, crossing certificates and archive verify offline. Forged copies fail.
-6. The certificate that the wheat's carrier fetched with its own key is in order, and names those documents.
+6. The certificate that the wheat's carrier fetched with its own key is in order, and names those documents,
+   except the import permit.
 
 The demo exits with 1 if a step fails, and names the step and its logs. Its processes end with it, however it ends.
 `--bridge` needs mosquitto, and `--connect` the extra `connect`.

@@ -68,8 +68,9 @@ from comity._contracts.proofs.crossing_history import (
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.legs import Tolerance
 from comity._contracts.proofs.pdf_attachments import MAX_PDF_ATTACHMENTS, MAX_PDF_BYTES
+from comity._contracts.standing import rows as standing_rows
+from comity._contracts.standing.documents import APPROVALS
 from comity._contracts.verdict import table, witnesses
-from comity._contracts.verdict.documents import APPROVALS
 from comity._contracts.verdict.movement import PLACES
 from comity._contracts.verdict.remark import Severity
 
@@ -172,6 +173,20 @@ def tables_js() -> str:
         "LIFTING_SHA256": LIFTING_SHA256.hex(),
         "EXCESS_NOTE": EXCESS_NOTE.pattern,
         "APPROVALS": APPROVALS,
+        "STANDING_VERSION": standing_rows.VERSION,
+        "STANDING_ROWS": {
+            "trip": standing_rows.TripStanding._fields,
+            "export": standing_rows.ExportStanding._fields,
+            "truck": standing_rows.TruckStanding._fields,
+            "document": standing_rows.DocumentStanding._fields,
+            "export_display": standing_rows.ExportDisplay._fields,
+            "truck_display": standing_rows.TruckDisplay._fields,
+            "excerpt": standing_rows.Excerpt._fields,
+            "import_line": standing_rows.ImportLine._fields,
+        },
+        "ORDINARY_FACTS": sorted(map(" ".join, standing_rows.ORDINARY)),
+        "NOTICE_FACTS": sorted(map(" ".join, standing_rows.NOTICES)),
+        "ADVERSE_STEPS": table.ADVERSE_STEPS,
         "DOCUMENT_CHANGES_KEPT": CHANGES_KEPT,
         "DOCUMENT_TRUCKS_KEPT": FINISHED_KEPT,
         "REMOVAL": list(Removal._fields),

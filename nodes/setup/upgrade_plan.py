@@ -24,13 +24,12 @@ from comity._contracts.release_history import (
     versions_of,
 )
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, REQUIRED
-from comity._nodes.setup import certificate_evidence
 from comity._nodes.shell_commands import command
 
 # The last release that made validators rebuild an index, and the versions of the lists, the look-up index and the
 # Unicode tables that it brought. A test compares those with the present ones.
-INDEXES_RELEASE = "0.14.0"
-INDEX_VERSIONS = (20, 10, "16.0.0")
+INDEXES_RELEASE = "0.15.0"
+INDEX_VERSIONS = (21, 10, "16.0.0")
 # Measured on a new validator: see "Repair" in docs/contribute/benchmarks.md.
 _REBUILD_S_PER_ENTRY = 0.000343
 # From this version on, an approved proposal gets its blocks even without traffic.
@@ -135,7 +134,7 @@ class UpgradePlan:
             for each in status.get("conditions", ())
             if each["code"] == "backup_stale"
         ]
-        self.notes = [] if status.get(certificate_evidence.SETTING) else [certificate_evidence.UPGRADE_NOTE]
+        self.notes = [*_notes_on_standings(governance)]
         self._in_force = versions_in_force(governance)
         if missing_versions(self._in_force):
             self.warnings.append(
@@ -373,6 +372,21 @@ class UpgradePlan:
             f"programs too, such as policy/{self._own}.trust. Restart them in turn, or apply and roll out."
         )
         yield Step("configure", text, command=f"{command(*create)} && mv majority.trust network.policy")
+
+
+def _notes_on_standings(governance: Mapping[str, Any]) -> Iterator[str]:
+    standing = next((each for each in governance["contracts"] if each["name"] == "standing"), None)
+    if standing is None or not standing["version"]:
+        yield (
+            "Until the contract standing is in force, a gateway of this release gives most firms no verdict, even "
+            "with certificate_evidence. Afterwards, banks and other readers of new certificates need this release's "
+            "verifier, so tell them now."
+        )
+    elif standing.get("since"):
+        yield (
+            "A trip that ended before the contract standing was activated gives firms no verdict until it is derived. "
+            "This plan cannot tell whether that has been done. If not, run: comity upgrade derive"
+        )
 
 
 def _unknown_versions(proposal: Mapping[str, Any]) -> Iterator[str]:

@@ -151,7 +151,9 @@ def _validator(config: ValidatorConfig, _stated: Stated) -> Iterator[_Advice]:
         yield _Advice(f"it no longer starts with what is installed here. {fault}")
 
 
-def _gateway(config: GatewayConfig, _stated: Stated) -> Iterator[_Advice]:
+def _gateway(config: GatewayConfig, stated: Stated) -> Iterator[_Advice]:
+    if "certificate_evidence" in stated:
+        yield _Advice("certificate_evidence has no effect any more. Delete it after the upgrade.", comes_first=False)
     if config.unbound_tokens:
         yield _Advice(
             "it accepts read tokens that the other side's gateway could reuse. Once comity_gateway_unbound_tokens has "

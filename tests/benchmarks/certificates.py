@@ -154,9 +154,8 @@ def main():
         check_out(RELEASE, folder / "release")
         running = RunningNetwork(folder, shape=Shape(validators=1))
         ledger = write_ledger(running.network, options.trucks)
-        for gateway in running.network.gateways:  # the earlier release does not know these settings
-            text = gateway.config.read_text().replace("certificate_evidence = true\n", "")
-            gateway.config.write_text(text.replace("unbound_tokens = false\n", ""))
+        for gateway in running.network.gateways:  # the earlier release does not know this setting
+            gateway.config.write_text(gateway.config.read_text().replace("unbound_tokens = false\n", ""))
         results = []
         for tree in (ROOT, folder / "release"):
             running.tree = tree

@@ -20,14 +20,14 @@ from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 
-# `?` is `not_shown`, `~` is `not_yet`, and `-` means that the party may not see the truck. The Chinese carrier receives
+# `~` is `not_yet`, and `-` means that the party may not see the truck. The Chinese carrier receives
 # the wheat and the beef, and the first carrier all from China. The bank has only the PDF of the truck's carrier.
 VERDICTS = """
 stage            trucks                   kz   cn   first second chinese grain meat fruit tools broker bank
 crossed          WHEAT-1,WHEAT-2,WHEAT-3  yes  yes  yes   -      yes     yes   -    -     -     -      yes
 crossed          WHEAT-4,WHEAT-5          yes  yes  -     yes    yes     yes   -    -     -     -      yes
 crossed          BEEF                     yes  yes  yes   -      yes     -     yes  -     -     -      yes
-crossed          GROUPAGE                 yes  yes  yes   -      yes     -     -    ?     ?     -      yes
+crossed          GROUPAGE                 yes  yes  yes   -      yes     -     -    yes   yes   -      yes
 
 refused          WHEAT-1,WHEAT-3          yes  yes  yes   -      yes     yes   -    -     -     -      yes
 refused          WHEAT-2                  no   no   no    -      no      no    -    -     -     -      no
@@ -52,12 +52,12 @@ freed            WHEAT-5                  yes  yes  -     yes    yes     yes   -
 wheat_withdrawn  WHEAT-1,WHEAT-2,WHEAT-3  no   no   no    -      no      no    -    -     -     -      no
 wheat_withdrawn  WHEAT-4,WHEAT-5          no   no   -     no     no      no    -    -     -     -      no
 wheat_withdrawn  BEEF                     yes  yes  yes   -      yes     -     yes  -     -     -      yes
-wheat_withdrawn  GROUPAGE                 yes  yes  yes   -      yes     -     -    ?     ?     -      yes
+wheat_withdrawn  GROUPAGE                 yes  yes  yes   -      yes     -     -    yes   yes   -      yes
 
 all_withdrawn    WHEAT-1,WHEAT-2,WHEAT-3  no   no   no    -      no      no    -    -     -     -      no
 all_withdrawn    WHEAT-4,WHEAT-5          no   no   -     no     no      no    -    -     -     -      no
 all_withdrawn    BEEF                     no   no   no    -      no      -     no   -     -     -      no
-all_withdrawn    GROUPAGE                 no   no   no    -      no      -     -    no    ?     -      no
+all_withdrawn    GROUPAGE                 no   no   no    -      no      -     -    no    no    -      no
 
 from_china       MARKET,TYRES,TROUSERS    yes  yes  yes   -      yes     -     -    -     yes   -      yes
 from_china       TOMATOES-1,TOMATOES-2    yes  yes  yes   -      yes     -     -    yes   -     -      yes
@@ -80,7 +80,7 @@ PARTIES = {
     "broker": freight.IMPORTERS_BROKER,
     "bank": BANK,
 }
-SIGNS = {"?": "not_shown", "~": "not_yet", "-": None}
+SIGNS = {"~": "not_yet", "-": None}
 
 
 def expected_verdicts():

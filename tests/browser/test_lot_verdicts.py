@@ -104,10 +104,10 @@ def test_both_verifiers_agree_on_second_attempts(first, node, tmp_path):
             story = Story(readers.post, seed)
             story.play(after_action=partial(add_changed_cases, story, readers, {}, cases))
             for load in story.loads:
-                topics = {
-                    each.topic for each in Case("", readers.certificate(load.trip.mrn)).expected().assessment.remarks
-                }
-                assert "lifted_refusal" in topics or not load.was_freed or story.refusals_of(load), seed
+                remarks = Case("", readers.certificate(load.trip.mrn)).expected().assessment.remarks
+                # A refusal that did not name the truck shows as a resolved cancellation.
+                shows_lifting = {("lifted_refusal", False), ("import", True)} & {(e.topic, e.resolved) for e in remarks}
+                assert shows_lifting or not load.was_freed or story.refusals_of(load), seed
     assert_same_answers(cases, run(node, cases, tmp_path))
 
 

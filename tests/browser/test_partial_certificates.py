@@ -1,4 +1,4 @@
-"""Both verifiers count the bad news that a file proves of its truck, whichever other records it lacks."""
+"""Both verifiers count the bad news that a file proves of its truck, whichever whole records it lacks."""
 
 from dataclasses import replace
 from itertools import combinations
@@ -11,12 +11,14 @@ from comity._contracts.proofs.certificate import parse_certificate
 from tests.support.access.wheat import AGENCY, WheatPost
 from tests.support.browser.cases import Case
 from tests.support.browser.modules import assert_same_answers, run
+from tests.support.harnesses.chained_post import found_without_rows
 from tests.support.harnesses.memory_post import CN
 from tests.support.harnesses.signed_chain import POLICY
 
 
 @pytest.fixture
-def post():
+def post(monkeypatch):
+    found_without_rows(monkeypatch)
     return WheatPost()
 
 

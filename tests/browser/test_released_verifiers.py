@@ -9,6 +9,7 @@ from tests.support.browser.modules import assert_same_answers, run
 from tests.support.certificates.form import NamedPost
 from tests.support.contracts.customs import dismissed_shortage, second_answers
 from tests.support.contracts.notes import FINDINGS, NotedTruck
+from tests.support.harnesses.chained_post import found_without_rows
 from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, CN_SYSTEM, KZ, MACHINES, WHY, T
 from tests.support.lots.lot import number
 from tests.support.releases.history import RELEASES
@@ -79,9 +80,11 @@ EARLIER_VERDICTS = {name: verdict for name, (_, _, verdict) in TRUCKS.items()}
 @pytest.fixture(scope="module")
 def cases():
     made = {}
-    for name, (play, _, _) in TRUCKS.items():
-        post = NamedPost()
-        made[name] = Case(name, post.certificate(play(post)))
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        found_without_rows(monkeypatch)
+        for name, (play, _, _) in TRUCKS.items():
+            post = NamedPost()
+            made[name] = Case(name, post.certificate(play(post)))
     return made
 
 

@@ -1,7 +1,10 @@
 """Verifiers of earlier releases, which banks keep for years, agree with this one or refuse the file."""
 
+from dataclasses import replace
+
 import pytest
 
+from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.verifier_types import Context
 from tests.support.contracts import corridor as c
@@ -96,9 +99,9 @@ def test_a_verifier_of_0_6_gives_a_record_of_escort_8_the_same_verdict(release_6
         assert release_6("verdict", data, signed_chain.POLICY, AT_S) == verdict, name
 
 
-def answers_of(version, post, mrn, folder):
+def answers_of(version, certificate, folder):
     release = Checkout(RELEASES[version], folder)
-    (folder / "crossing").write_bytes(crossing_certificate(post, mrn))
+    (folder / "crossing").write_bytes(certificate)
     (folder / "policy").write_bytes(signed_chain.POLICY)
     release.python("-c", VERIFY)
     return (folder / "answers").read_text()
@@ -116,7 +119,7 @@ def test_a_verifier_of_0_12_reads_the_longer_lists_of_escort_11(tmp_path):
     record = post.movement(post.on(mrn, "discharged"))
 
     assert (len(record.seals), len(record.incidents)) == (121, 128)
-    assert answers_of("0.12.0", post, mrn, tmp_path) == "yes yes"
+    assert answers_of("0.12.0", crossing_certificate(post, mrn), tmp_path) == "yes yes"
 
 
 # Before 0.13.0, a file that could not be verified was called not authentic.
@@ -126,4 +129,13 @@ def test_an_earlier_verifier_gives_no_verdict_if_a_truck_may_have_loaded_another
     ucr = post.declare(60)
     post.do("end", KZ, post.trip(ucr, "started"), {"result": "returned", **WHY})
 
-    assert answers_of(version, post, post.trip(ucr, "discharged"), tmp_path) == answers
+    assert answers_of(version, crossing_certificate(post, post.trip(ucr, "discharged")), tmp_path) == answers
+
+
+@pytest.mark.parametrize("tag", ["comity.crossing.v7", "comity.crossing.v3"])
+def test_the_verifier_of_0_14_never_says_yes_to_a_file_with_rows(tmp_path, tag):
+    post = ChainedPost()
+    mrn = post.trip(post.declare(), "discharged")
+    retagged = replace(parse_certificate(crossing_certificate(post, mrn, records=True)), timeline_tag=tag).encode()
+
+    assert answers_of("0.14.0", retagged, tmp_path) == ("unknown unknown" if tag.endswith("7") else "yes not_shown")

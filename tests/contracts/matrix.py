@@ -575,6 +575,14 @@ TABLES = {
             "declare",
         ),
     ),
+    ("standing", 1): Table(
+        _taken("derive  customs@any  -\nderive  customs.registrar@any  -"),
+        _facts(""),
+        Outcome.STANDING_UNKNOWN,
+        Outcome.STANDING_ALREADY_DERIVED,
+        _no_row(Outcome.STANDING_TRANSITION_NOT_ALLOWED),
+        "derive",
+    ),
     ("phytosanitary", 1): _phytosanitary(PHYTOSANITARY, PHYTOSANITARY_FACTS),
     ("phytosanitary", 2): _phytosanitary(
         PHYTOSANITARY_2, PHYTOSANITARY_FACTS + "give_back recognised movement_has_not_used_it\n"

@@ -243,6 +243,14 @@ def trip_in(state: str) -> c.MemoryLedger:
     return ledger
 
 
+def standing_in(state: str) -> c.MemoryLedger:
+    ledger = s.movement_at("started").under("escort", 12).under("standing", 1)
+    ledger.must("escort.note", "kz-kgd/officer", c.MRN, {"kind": "remark"})  # which gives it a timeline
+    if state == "derived":
+        ledger.must("standing.derive", "kz-kgd/officer", c.MRN, {})
+    return ledger
+
+
 def _document_payload(event: str, ledger: c.MemoryLedger) -> dict[str, Any]:
     scan = {"mrn": c.MRN, "inspection": {"method": "scan", "result": "conforms"}}
     payloads: dict[str, dict[str, Any]] = {
@@ -315,6 +323,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
         [*matrix_scales.HISTORIES["equipment"]],
         lambda state: matrix_scales.ledger_in("equipment", state).under("equipment", 3),
     ),
+    ("standing", 1): (["-", "derived"], standing_in),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),
     ("governance", 2): (PROPOSAL_STATES, partial(proposal_in, version=2)),
     ("governance", 3): (PROPOSAL_STATES, partial(proposal_in, version=3)),
@@ -328,8 +337,8 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
 def _subject(contract: str, state: str) -> str:
     if contract in matrix_scales.SUBJECTS:
         return matrix_scales.SUBJECTS[contract]
-    if contract == "trip":
-        return "R-1"
+    if contract in ("trip", "standing"):
+        return "R-1" if contract == "trip" else c.MRN
     if contract == "registry":
         return {"-": "kz/nobody", "registrar": "kz-kgd/registrar"}.get(state, SUBJECT)
     if contract == "governance":
@@ -386,6 +395,7 @@ def _registry_payload(event: str, state: str) -> dict[str, Any]:
 def _payload(contract: str, event: str, state: str, ledger: c.MemoryLedger) -> dict[str, Any]:
     common = {
         "note": {"kind": "remark"},
+        "derive": {},
         "free_trucks": {"objections": 0, "close": True},
         "retract_note": {"retracts": bytes(32), "reason_code": "data_error"},
         "strike_basis": {"agreement": "pilot", "article": "4", "reason": "void"},

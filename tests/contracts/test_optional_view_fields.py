@@ -9,12 +9,12 @@ import pytest
 from comity._contracts.declaration.views import _content_view, declaration_pending, declaration_view
 from comity._contracts.escort.record_parts import Guarantee, OnwardTransit
 from comity._contracts.escort_views.movement import _undoable, movement_view
-from comity._contracts.proofs.assessment.import_status import import_status
-from comity._contracts.verdict.imports import _of_state
+from comity._contracts.standing.imports import import_facts
 from comity._contracts.verdict.movement import summarise
 from comity._contracts.verdict.table import TOPICS, classified
 from tests.support.harnesses.memory_post import MemoryPost, grams
 from tests.support.lots.lot import Lot
+from tests.support.proofs.standings import import_status
 
 
 @pytest.fixture
@@ -62,7 +62,7 @@ def test_an_ordinary_import_of_a_lot_needs_no_list_and_has_no_procedure(events):
     lot = Lot(0, 30, MemoryPost())
     lot.declare(1, *events)
     record = record_of(lot)
-    assert {each.topic for each in _of_state(record, record.imports[0], "MRN")} <= {"import"}
+    assert {each.topic for each in import_facts(record)} <= {"import"}
 
 
 def test_a_refusal_that_a_release_follows_shows_its_receipt_and_its_question(lot):

@@ -111,7 +111,7 @@ def test_every_key_that_a_node_looks_for_is_on_the_page_and_no_other(
 ) -> None:
     path, load = made(tmp_path, name)
     path.write_text(path.read_text() + WHOLE[name])
-    assert set(rows(part)) == known_keys(load, path) - tables
+    assert set(rows(part)) == known_keys(load, path) - tables - {"certificate_evidence"}  # which has no effect
 
 
 @pytest.mark.parametrize("name", ["validator.toml", "gateway.toml"])

@@ -221,8 +221,6 @@ def test_every_address_that_a_service_dials_is_on_one_of_its_networks(tmp_path, 
     if len(files) > 1:
         upstream = re.findall(r"server (\S+):(\d+) resolve;", (DOCKER / "shared/nginx.conf").read_text())
         dialled["kz-kgd-balancer"] = [(host, int(port)) for host, port in upstream]
-        evidence = [load_gateway_config(Path(f"docker/network/gateways/{host}/gateway.toml")) for host, _ in upstream]
-        assert [each.certificate_evidence for each in evidence] == [True, True]
         allowed = load_validator_config(Path("docker/network/validators/kz-kgd-2/validator.toml")).gateways
         assert {host for host, _ in upstream} == set(allowed) == {"kz-kgd-gateway-1", "kz-kgd-gateway-2"}
     for name, addresses in dialled.items():

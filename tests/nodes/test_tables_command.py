@@ -129,7 +129,7 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     others = ("misread", "weather", "second_answer", "appointed", "key_added", "equipment.attest", "equipment.adopt")
     others += ("note_retracted", "alarm_dismissed", "alarm_confirmed", "hold_lifted", "refusal_lifted")
     others += ("recall_opened", "recall_closed", "yard_note", "yard_settlement", "yard_control", "yard_incident")
-    others += ("findings_cleared", "trucks_freed", "return_undone", "objections_closed")
+    others += ("findings_cleared", "trucks_freed", "return_undone", "decision_undone", "objections_closed")
     others += ("crossing_recalled", "crossing_adverse", "crossing_cleared", "crossing_settled")
     others += ("mass_typed", "mass_typed_tare", "mass_omitted", "mass_dismissed")
     names |= {f"attention.what.{name}" for name in others}

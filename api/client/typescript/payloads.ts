@@ -2598,4 +2598,4 @@ export const IDENTIFIERS: Record<string, Record<string, string>> = {
 };
 
 /** The outcomes with which any statement is too early. */
-export const ALWAYS_EARLY = [130, 200, 216, 222, 223, 300, 304, 307, 308, 400, 500, 520, 550, 560, 570];
+export const ALWAYS_EARLY = [130, 200, 216, 222, 223, 300, 304, 307, 308, 400, 500, 520, 550, 560, 570, 580];

@@ -123,27 +123,15 @@ from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
-from comity._contracts.verdict import remarks
+from comity._contracts.standing.exports import declared_items
 from comity._contracts.verdict.movement import summarise
 from comity._contracts.verdict.remark import Severity
+from comity._contracts.verdict.standings import whole_state
 from comity._ledger.statement import Statement
 
 _NOTE = {"note": "Routine step."}
 _UNLOADING_S = 4 * 3600
 _AWAITED_BY_CLEARANCE_ONLY = ("dismissal", "import_procedure", "objection")
-
-
-class _WholeState(dict[str, bytes | None]):
-    """Gives the summary every record that it asks for, where a certificate has only some."""
-
-    def __init__(self, state: StateView) -> None:
-        self._state = state
-
-    def get(self, key: str, _default: Any = None) -> Any:
-        return self._state.get(key)
-
-    def __contains__(self, _key: object) -> bool:
-        return True
 
 
 @dataclass(frozen=True)
@@ -282,7 +270,7 @@ class RoutineJudge:
         plan, timeline = record.plan, timeline_of(record)
         declarations = self._declarations([ucr for ucr, _ in plan.declarations])
         _check_limits(rule, plan.carrier, (plan.exit_post, plan.entry_post), declarations)
-        for each in summarise(record, declarations, _WholeState(self.state)).remarks:
+        for each in summarise(record, declarations, whole_state(self.state)).remarks:
             # Only the clearance waits for a second source, a procedure, a freeing, or another truck's examination.
             is_examination = (each.topic, each.value) == ("unassigned_import", UNDER_CONTROL)
             can_wait = (each.topic in _AWAITED_BY_CLEARANCE_ONLY or is_examination) and record.state != DISCHARGED
@@ -316,6 +304,6 @@ def _check_limits(rule: RoutineRule, carrier: str, places: Sequence[str], declar
     if rule.posts and all(each.partition("@")[0] not in rule.posts for each in places):
         raise NotRoutineError("`posts` lists neither of its posts")
     for each in declarations if rule.goods else ():
-        codes = [code for code, _ in remarks.declared_items(each)]
+        codes = [code for code, _ in declared_items(each)]
         if not codes or not all(code.startswith(rule.goods) for code in codes):
             raise NotRoutineError(f"`goods` does not cover {each.ucr}")

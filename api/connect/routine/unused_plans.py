@@ -28,7 +28,7 @@ from comity._contracts.escort.record import LOADED, REFUSED, Movement
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.plain_record import load_plain
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.verdict.remarks import declared_items
+from comity._contracts.standing.exports import declared_items
 
 # Every copy of the connector recognises such a cancellation on the ledger by this reason, so it must not change.
 CANCELLATION = {"result": "cancelled", "reason_code": "other", "reason": "The plan was not used in time."}

@@ -249,11 +249,11 @@ class _Filler:
     def _goods(self, ucr: str) -> Row:
         crossing, declaration = self._form.overview, self._history.declarations.get(ucr)
         goods = next((each for each in (crossing.goods if crossing else ()) if each.ucr == ucr), Goods(ucr, None))
-        if declaration is not None:
+        if declaration is not None and (goods.items or not isinstance(self._history, RecordedHistory)):
             goods = _described(goods, declaration.content, self._form.opened(ucr))
         more = [self._t("answer.more_items", n=goods.more_items)] if goods.more_items else []
         items = "\n".join([*map(_one_line, goods.items), *more]) or self._t("answer.goods_not_shown")
-        numbers = "\n".join(filter(None, (ucr, declaration.number if declaration else "")))
+        numbers = "\n".join(filter(None, (ucr, declaration.number if declaration else goods.number)))
         description = f"{items}\n{import_line(goods.imported, self._language)}"
         return numbers, description, self._mass(goods.declared_g), self._carried(goods)
 

@@ -8,11 +8,15 @@ Each certificate is verified before it is handed out.
 `api.gateway.routes.proofs.certificates` decides who may have a certificate.
 """
 
-from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping
+from enum import Enum, auto
+from functools import partial
+from itertools import islice
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from comity._api.documents.certificates.names import needed_states, with_name_keys
+from comity._api.documents.certificates.row_keys import MayRead, display_keys, standing_keys
 from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.declaration.objections import Freeing, freeing_key
 from comity._contracts.declaration.record import declaration_key, load_declaration
@@ -28,6 +32,7 @@ from comity._contracts.queries.timelines import may_introduce_timelines
 from comity._contracts.verdict.crossing import crossing_time_ms
 from comity._contracts.verdict.objections import is_in_doubt
 from comity._contracts.verdict.remarks import document_row_keys
+from comity._contracts.verdict.standings import ProjectedStandings, States, has_rows
 from comity._ledger.archive.export import CHECKPOINT
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
@@ -51,6 +56,8 @@ _STATES_BYTES = 1024 * 1024
 Progress = Callable[[int, int], None]
 # A movement's record with its proof, and the related states; or neither, if the movement has no timeline.
 _Records = tuple[tuple[bytes, bytes], tuple[ProvenState, ...]] | tuple[None, None]
+# By the id of each statement that has a declaration's present content, its UCR.
+_Contents = Mapping[bytes, str]
 
 
 class NoSuchMovement(Exception):
@@ -66,50 +73,66 @@ def declarations_of(statements: Iterable[Statement], mrn: str) -> tuple[str, ...
     raise NoSuchMovement(f"nothing on the ledger plans movement {mrn}")
 
 
-def freeing_keys(movement: Movement) -> list[str]:
-    return list(map(freeing_key, movement.came_with()))
+class Contents(Enum):
+    """What a certificate has of its declarations and documents, as far as its reader may see them."""
+
+    STANDINGS = auto()  # only what decides the verdict
+    DISPLAYS = auto()  # also what is printed
+    RECORDS = auto()  # also the whole records, and the statements about the declarations
+
+    @classmethod
+    def of(cls, *, declarations: bool, records: bool) -> Contents:
+        return cls.STANDINGS if not declarations else cls.RECORDS if records else cls.DISPLAYS
 
 
-def related_keys(movement: Movement, rows: StateView) -> list[str]:
-    """Return the state keys of a movement's declarations, their freeings, lists of documents, and documents.
+def related_states(
+    movement: Movement, state: StateView, contents: Contents, reader: str = "", may_read: MayRead | None = None
+) -> dict[str, bytes | None]:
+    """Return the rows and records that a certificate has, the most important first. Without `may_read`, all are.
 
-    `rows` has those lists. If it also has the documents, their replacements are included.
+    A trip that has no rows yet gets the whole records in their place.
     """
-    mrn = movement.plan.mrn
-    keys = [*document_row_keys(mrn), *map(declaration_key, movement.came_with()), *freeing_keys(movement)]
-    for use in documents_of(mrn, {key: rows.get(key) for key in document_row_keys(mrn)}):
-        keys += map(OfficialDocument.key, with_replacements(WorkingSet(rows), use.document, crossing_time_ms(movement)))
-    return list(dict.fromkeys(keys))[:MAX_CERTIFICATE_STATES]
+    if movement.timeline is None:  # a certificate from before `escort` 4 has none
+        return {}
+    mrn, is_readable = movement.plan.mrn, may_read or (lambda _: True)
+    is_derived = has_rows(mrn, state)
+    keys = standing_keys(movement, state, is_readable) if is_derived else []
+    if is_derived and contents is not Contents.STANDINGS:
+        keys += display_keys(movement, state, reader, is_readable)
+    if contents is Contents.RECORDS or (contents is Contents.DISPLAYS and not is_derived):
+        keys += _record_keys(movement, state, is_readable)
+    found = {key: state.get(key) for key in keys}
+    # Without the lists, no verifier says yes from whole records, so a holder gains nothing by removing the rows.
+    if contents is not Contents.STANDINGS and not is_derived:
+        found = _lists_of_shown_documents(mrn, state, found) | found
+    return dict(islice(found.items(), MAX_CERTIFICATE_STATES))
 
 
-def without_lists_of_others(mrn: str, states: Iterable[ProvenState]) -> list[ProvenState]:
-    """Leave out each list of documents that names a document or a declaration which is not among the states.
+def _record_keys(movement: Movement, state: StateView, may_read: MayRead) -> Iterator[str]:
+    """Yield the keys of the readable declarations and documents, and of each freeing that the truck needs."""
+    mrn, working = movement.plan.mrn, WorkingSet(state)
+    ucrs = [ucr for ucr in movement.came_with() if may_read(declaration_key(ucr))]
+    yield from map(declaration_key, ucrs)
+    for ucr in ucrs:
+        export = load_declaration(working, ucr) if working.has(freeing_key(ucr)) else None
+        if export and is_in_doubt(movement, ProjectedStandings({}).export(export, mrn), Freeing()):
+            yield freeing_key(ucr)
+    for use in documents_of(mrn, state):
+        chain = with_replacements(working, use.document, crossing_time_ms(movement))
+        yield from filter(may_read, map(OfficialDocument.key, chain))
+
+
+def _lists_of_shown_documents(mrn: str, state: StateView, shown: States) -> dict[str, bytes | None]:
+    """Return each of the trip's lists of documents, unless it names a document or a declaration that is not shown.
 
     A list is proven only as a whole, and would show that part to a reader who may not see it.
     """
-    states, lists = list(states), document_row_keys(mrn)
-    shown = {key for key, _, _ in states}
 
     def is_shown(use: DocumentUse) -> bool:
         return OfficialDocument.key(use.document) in shown and (not use.ucr or declaration_key(use.ucr) in shown)
 
-    return [
-        state
-        for state in states
-        if state[0] not in lists or all(map(is_shown, documents_of(mrn, {state[0]: state[1]})))
-    ]
-
-
-def without_needless_freeings(movement: Movement, states: Iterable[ProvenState]) -> list[ProvenState]:
-    """Keep the freeing of an export only if that export is among the states, and the truck needs it."""
-    states = list(states)
-    working = WorkingSet({key: value for key, value, _ in states})
-    needless = set()
-    for ucr in movement.came_with():
-        export = load_declaration(working, ucr) if working.has(freeing_key(ucr)) else None
-        if export is None or not is_in_doubt(movement, export, Freeing()):
-            needless.add(freeing_key(ucr))
-    return [state for state in states if state[0] not in needless]
+    lists = {key: state.get(key) for key in document_row_keys(mrn)}
+    return {key: raw for key, raw in lists.items() if all(map(is_shown, documents_of(mrn, {key: raw})))}
 
 
 def states_that_fit(states: Iterable[ProvenState]) -> tuple[ProvenState, ...]:
@@ -127,9 +150,15 @@ def states_that_fit(states: Iterable[ProvenState]) -> tuple[ProvenState, ...]:
 
 
 def certificate_of_archive(
-    directory: Path, policy: bytes, mrn: str, *, declarations: bool = True, progress: Progress | None = None
+    directory: Path,
+    policy: bytes,
+    mrn: str,
+    *,
+    declarations: bool = True,
+    records: bool = False,
+    progress: Progress | None = None,
 ) -> bytes:
-    """Build a movement's certificate at the archive's checkpoint, with or without its declarations' statements.
+    """Build a movement's certificate at the archive's checkpoint, with the options of a gateway's.
 
     Raises Untrue if the archive fails verification, Malformed if it cannot be parsed, and NoSuchMovement.
     """
@@ -149,20 +178,26 @@ def certificate_of_archive(
             plans.append(statement)
     planned = declarations_of(plans, mrn)
     ucrs = planned if declarations else ()
-    records = _execute(log, mrn, declarations) if has_timelines else (None, None)
+    contents = Contents.of(declarations=declarations, records=records)
+    proven = _execute(log, mrn, contents) if has_timelines else (None, None)
     reading = log.entries(lambda done, _: progress and progress(size + done, 2 * size))
-    return _assemble(directory, policy, note, (genesis, last, size), mrn, ucrs, records, lambda _: enumerate(reading))
+    return _assemble(directory, policy, note, (genesis, last, size), mrn, ucrs, proven, lambda *_: enumerate(reading))
 
 
 def certificate_of_index(directory: Path, policy: bytes, note: bytes, index: ArchiveIndex, mrn: str) -> bytes:
     """Return what `certificate_of_archive` does, from an index that ends at the checkpoint in `note`."""
 
-    def entries_about(subjects: Collection[str]) -> Iterator[tuple[int, bytes]]:
-        return index.entries_about(ArchiveFolder(directory), index.size, subjects)
+    about = partial(index.entries_about, ArchiveFolder(directory), index.size)
 
-    statements = (_statement_naming(raw, (mrn.encode(),)) for _, raw in entries_about((mrn,)))
+    def entries_about(subjects: Collection[str], contents: _Contents) -> list[tuple[int, bytes]]:
+        found = dict(about(subjects))
+        for statement_id, ucr in contents.items():
+            found.update(_block_with(statement_id, ucr, about((ucr,))))
+        return sorted(found.items())
+
+    statements = (_statement_naming(raw, (mrn.encode(),)) for _, raw in about((mrn,)))
     ucrs = declarations_of(filter(None, statements), mrn)
-    records = _proven_records(index, mrn, True) if index.has_timelines else (None, None)
+    records = _proven_records(index, mrn, Contents.DISPLAYS) if index.has_timelines else (None, None)
     log = index.genesis, index.last_entry, index.size
     return _assemble(directory, policy, note, log, mrn, ucrs, records, entries_about)
 
@@ -175,16 +210,17 @@ def _assemble(
     mrn: str,
     ucrs: tuple[str, ...],
     records: _Records,
-    entries_about: Callable[[Collection[str]], Iterable[tuple[int, bytes]]],
+    entries_about: Callable[[Collection[str], _Contents], Iterable[tuple[int, bytes]]],
 ) -> bytes:
     """`log` is the first and last entry and the size. `entries_about` yields whole blocks, and may yield too many."""
     (genesis, last, size), (record, states) = log, records
     if record is None or states is None:
-        selector, subjects = StatementSelector(mrn, ucrs, Genesis.decode(genesis), size), (mrn, *ucrs)
+        selector = StatementSelector(mrn, ucrs, Genesis.decode(genesis), size)
+        subjects, contents = (mrn, *ucrs), {}
     else:
         selector = TimelineSelector(decode_movement(record[0]), states, Genesis.decode(genesis), size)
-        subjects = selector.subjects
-    _feed(selector, entries_about(subjects), tuple(subject.encode() for subject in subjects))
+        subjects, contents = selector.subjects, selector.contents
+    _feed(selector, entries_about(subjects, contents), [each.encode() for each in (*subjects, *contents.values())])
     selection = selector.select()
     entries = {0: genesis, **{each.index: each.statement.raw for each in selection.statements}}
     entries |= dict(each.block for each in selection.statements if each.block is not None)
@@ -199,25 +235,36 @@ def _assemble(
     )
 
 
-def _execute(log: VerifiedLog, mrn: str, related: bool) -> _Records:
+def _execute(log: VerifiedLog, mrn: str, contents: Contents) -> _Records:
     with ArchivedState() as state:
         state.read(log.entries(), log.size)
-        return _proven_records(state, mrn, related)
+        return _proven_records(state, mrn, contents)
 
 
-def _proven_records(state: ArchivedState, mrn: str, related: bool) -> _Records:
+def _proven_records(state: ArchivedState, mrn: str, contents: Contents) -> _Records:
     _, raw, proof = state.prove(movement_key(mrn))
     if raw is None or (movement := decode_movement(raw)).timeline is None:
         return None, None
-    keys = related_keys(movement, state) if related else []
+    keys = list(related_states(movement, state, contents))
     states = needed_states(map(state.prove, with_name_keys(keys, movement)), movement)
-    return (raw, proof), states_that_fit(without_needless_freeings(movement, states))
+    return (raw, proof), states_that_fit(states)
 
 
 def _statement_naming(raw: bytes, subjects: Collection[bytes]) -> Statement | None:
     """Parse an entry only if it is a statement whose bytes contain one of the subjects."""
     is_wanted = raw[:1] == bytes((_STATEMENT_START,)) and any(subject in raw for subject in subjects)
     return parse_statement(raw) if is_wanted else None
+
+
+def _block_with(statement_id: bytes, subject: str, entries: Iterable[tuple[int, bytes]]) -> list[tuple[int, bytes]]:
+    """Return a statement and the record of its block. Reading stops there, because thousands may follow in a lot."""
+    found: list[tuple[int, bytes]] = []
+    for index, raw in entries:
+        if found and raw[:1] != bytes((_STATEMENT_START,)):
+            return [*found, (index, raw)]
+        if (statement := _statement_naming(raw, (subject.encode(),))) and statement.id == statement_id:
+            found.append((index, raw))
+    return []
 
 
 def _feed(selector: StatementSelector, entries: Iterable[tuple[int, bytes]], subjects: Collection[bytes]) -> None:

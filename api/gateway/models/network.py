@@ -162,9 +162,6 @@ class NetworkStatus(Model):
     authorities: list[AuthorityHealth]
     validators: list[ValidatorHealth]
     programs: list[ProgramHealth] = Field(default=[], description="The programs that this gateway watches.")
-    certificate_evidence: bool = Field(
-        default=False, description="Whether a firm's crossing certificate carries the evidence for its truck."
-    )
     protocol_effective: int = Field(description="The highest protocol version that every validator knows.")
     protocols: list[ProtocolSpoken]
     endings: list[EndingDocument] = Field(description="Certificates and keys that expire soon, the earliest first.")

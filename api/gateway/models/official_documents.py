@@ -77,6 +77,7 @@ class WrittenOff(BaseModel):
 class RequiredDocuments(BaseModel):
     complete: bool
     kinds: list[KindCoverage]
+    is_partial: bool = Field(False, description="Whether the truck has documents that the caller may not see.")
     written_off: list[WrittenOff] | None = Field(
         [], description="What movements have really taken; null while an index is rebuilt. `kinds` is a forecast."
     )

@@ -13,7 +13,6 @@ from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from comity._api.gateway.access.certificate_evidence import has_readable_private_fields
 from comity._api.gateway.access.viewers import Viewers
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lookup import found_pages, replacement_chain
@@ -21,14 +20,15 @@ from comity._api.gateway.upstream.feed import FeedEntry
 from comity._contracts.catalogue import read_record
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.kernel.working_set import row_of
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.endings import first_ending_ms, possibly_ended
 from comity._contracts.queries.reliance_rows import USED
-from comity._contracts.verdict.documents import of_used_document
+from comity._contracts.standing.rows import export_key, last_change_key
+from comity._contracts.verdict.documents import of_document
 from comity._contracts.verdict.later_events import of_declaration
 from comity._contracts.verdict.remark import Severity
-from comity._ledger.statement import Statement
 
 # These steps change no declaration and no document.
 _LOCAL_STEPS = ("escort.seal", "escort.reach_border", "escort.seen", "escort.arrive", "escort.note")
@@ -48,19 +48,15 @@ class EndedTrip(NamedTuple):
 
 
 class AffectedTrip(NamedTuple):
-    """An entry may have changed a trip's verdict through the record with this key.
-
-    `may_hide_record` says that the entry may have taken that record out of a firm's certificate.
-    """
+    """These entries may have changed a trip's verdict through the record with this key."""
 
     trip: EndedTrip
-    entry: FeedEntry
     key: str
-    may_hide_record: bool
+    entries: Sequence[FeedEntry]
 
 
 async def affected_trips(gateway: Gateway, entries: Sequence[FeedEntry]) -> AsyncIterator[list[AffectedTrip]]:
-    """Yield the trips of each record that the entries may have changed, with the last entry that may have."""
+    """Yield the trips of each record that the entries may have changed."""
     changes: dict[str, list[FeedEntry]] = {}
     for entry in entries:
         statement = entry.statement
@@ -68,6 +64,8 @@ async def affected_trips(gateway: Gateway, entries: Sequence[FeedEntry]) -> Asyn
             changes.setdefault(movement_key(mrn), []).append(entry)
         if (contract := statement.kind.partition(".")[0]) in ("declaration", "document"):
             changes.setdefault(f"{contract}/{statement.sub}", []).append(entry)
+        if contract == "standing":  # the trip's firms get their first verdict
+            changes.setdefault(movement_key(statement.sub), []).append(entry)
         if contract == "document" and "mrn" in statement.payload:  # it changes that trip's list of documents
             changes.setdefault(movement_key(str(statement.payload["mrn"])), []).append(entry)
 
@@ -80,6 +78,13 @@ async def affected_trips(gateway: Gateway, entries: Sequence[FeedEntry]) -> Asyn
             with gateway.unreadable.skipping(shared_key):
                 if causes := _steps_that_matter(record, steps[key]):
                     changes.setdefault(shared_key, []).extend(causes)
+    # News about one trip, even a note, can put the other trucks of its exports in doubt.
+    exports = {export_key(ucr) for movement in movements.values() for ucr in movement.came_with()}
+    heights = await last_change_heights(gateway, exports)
+    for key, movement in movements.items():
+        for ucr in movement.came_with():
+            if causes := [each for each in changes[key] if each.height <= heights.get(export_key(ucr), -1)]:
+                changes.setdefault(declaration_key(ucr), []).extend(causes)
 
     for key, causes in changes.items():
         if key.startswith(movement_key("")):
@@ -88,24 +93,14 @@ async def affected_trips(gateway: Gateway, entries: Sequence[FeedEntry]) -> Asyn
             # Every listener asks for the same trips, and an approval may have very many.
             newest = max(each.index for each in causes)
             using = await gateway.trips_using.get((key, newest), _SHARED_FOR_S, partial(_trips_using, gateway, key))
-        causes.sort(key=lambda each: each.index)
-        last = {_may_hide_record(gateway, each.statement): each for each in causes}
-        yield [
-            AffectedTrip(trip, entry, key, may_hide_record)
-            for may_hide_record, entry in last.items()
-            for trip in using
-            if trip.ended_ms <= entry.block_time_ms
-        ]
+        last_ms = max(each.block_time_ms for each in causes)
+        yield [AffectedTrip(trip, key, causes) for trip in using if trip.ended_ms <= last_ms]
 
 
-def _may_hide_record(gateway: Gateway, statement: Statement) -> bool:
-    payload: Any = statement.payload
-    contents = (payload[name] for name in ("content", "figures") if name in payload)
-    replaces_document = statement.kind == "document.issue" and "replaces" in payload
-    ends_evidence = gateway.config.certificate_evidence and (
-        replaces_document or any(map(has_readable_private_fields, contents))
-    )
-    return ends_evidence or statement.kind == "declaration.name_carrier"
+async def last_change_heights(gateway: Gateway, standing_keys: Iterable[str]) -> dict[str, int]:
+    """Return the height of the block that last changed each standing row, unless none has."""
+    keys = {last_change_key(key): key for key in standing_keys}
+    return {keys[key]: int(row_of(key, raw)[0]) for key, raw in (await gateway.pool.records(keys)).items()}
 
 
 async def _movements(gateway: Gateway, keys: Iterable[str]) -> dict[str, Movement]:
@@ -166,7 +161,7 @@ def _steps_that_matter(record: Declaration | OfficialDocument, steps: list[FeedE
     """Return those steps of one truck that may change what a record holds against its other trucks."""
     if isinstance(record, Declaration):
         return steps if any(each.severity is not Severity.NOTICE for each in of_declaration(record)) else []
-    if any(of_used_document(record)):
+    if of_document(record):
         return steps
     # A record does not show that it was overdrawn until a truck gave its share back.
     largest_write_off = _LARGEST_WRITE_OFF_G if record.unit == kinds.MASS else 1

@@ -33,7 +33,15 @@ from comity._api.gateway.routes.files import wanted_attachments as _wanted_attac
 from comity._api.gateway.routes.log import browser as _log_browser
 from comity._api.gateway.routes.log import events, evidence, log, statements
 from comity._api.gateway.routes.network import enrolment_lists as _enrolment_lists
-from comity._api.gateway.routes.network import enrolments, governance, membership, reference, status, terminal_gaps
+from comity._api.gateway.routes.network import (
+    enrolments,
+    governance,
+    membership,
+    reference,
+    status,
+    terminal_gaps,
+    underived_trips,
+)
 from comity._api.gateway.routes.pages import api_page, console, verify
 from comity._api.gateway.routes.proofs import bundles as _bundles
 from comity._api.gateway.routes.proofs import certificates, lanes, proofs
@@ -111,6 +119,7 @@ ROUTES = (
     _log_browser,
     _enrolment_lists,
     terminal_gaps,
+    underived_trips,
     reference,
     contracts,
     _any_contract,

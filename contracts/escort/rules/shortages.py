@@ -26,7 +26,7 @@ def removed_at_home_g(timeline: Timeline, fate: str) -> Counter[str]:
 
 def stored_shortages_g(draft: MovementDraft, timeline: Timeline) -> Counter[str]:
     """Return the row, or the losses in `timeline` if they are greater, as on a trip of an earlier version."""
-    row: Any = draft.working.row(_key(draft)) or ()
+    row: Any = draft.working.row(states.shortages_key(draft.plan.mrn)) or ()
     stored_g: Counter[str] = Counter(dict(zip(row[::2], row[1::2], strict=True)))
     return stored_g | removed_at_home_g(timeline, LOST)
 
@@ -51,13 +51,10 @@ def update_shortages(draft: MovementDraft, *, trusts_estimate: bool) -> set[str]
         # The goods of a wrong declaration are those of the ones that replace it.
         inherited_g = sum(totals_g.pop(ucr, 0) for ucr in dropped)
         totals_g += Counter(dict.fromkeys(new_g.keys() - old_g.keys(), inherited_g))
-        draft.working.put(_key(draft), tuple(field for entry in sorted(totals_g.items()) for field in entry) or None)
+        row = tuple(field for entry in sorted(totals_g.items()) for field in entry)
+        draft.working.put(states.shortages_key(draft.plan.mrn), row or None)
     newly_lost_g = removed_at_home_g(timeline, LOST) - removed_at_home_g(before, LOST)
     return {ucr for ucr, change_g in changes_g.items() if change_g > 0} | newly_lost_g.keys()
-
-
-def _key(draft: MovementDraft) -> str:
-    return f"shortages/{draft.plan.mrn}"
 
 
 def _changes_g(draft: MovementDraft, old_g: Counter[str], new_g: Counter[str]) -> dict[str, int]:

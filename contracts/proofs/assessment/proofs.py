@@ -49,7 +49,7 @@ def _of_record(proof: StatusProof) -> Iterator[Remark]:
     elif contract == "document":
         document = OfficialDocument.decode(proof.value)
         yield from classified("document", document.standing(time_ms), name)
-        yield from (*documents.of_used_document(document), *documents.of_inspection(document))
+        yield from documents.of_document(document)
     elif contract == "registry":
         if not any(key.usable(time_ms) for key in decode_participant(proof.value).keys):
             yield from classified("file", "no_key", name)

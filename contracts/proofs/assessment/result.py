@@ -57,8 +57,8 @@ class ImportStatus:
 class Goods:
     """The goods of one declaration on a truck, with their gross mass.
 
-    `items` names the first few, and `declared_g` is the mass of the whole declaration. Both need its record, and so
-    does `imported`.
+    `items` names the first few, `declared_g` is the mass of the whole declaration, and `number` is its customs number.
+    They need its display row or its record, and so does `imported`.
     """
 
     ucr: str
@@ -67,6 +67,7 @@ class Goods:
     more_items: int = 0
     declared_g: int | None = None
     imported: ImportStatus | None = None
+    number: str = ""
 
 
 @dataclass(frozen=True, slots=True)

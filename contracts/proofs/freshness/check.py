@@ -11,16 +11,20 @@ a gateway or an archive, called the *source*. You need no key, and need not trus
 
 The source first proves that the file is part of its history, which also exposes
 [a backdated forgery](docs/reference/security.md#retired-keys). If it cannot, the check `history` or `pin` fails. The
-source then proves the present hash of each record in the file.
+source then proves the present hash of the trip's record, and of each standing row and freeing that decides its verdict.
 
 | current | meaning |
 | --- | --- |
-| `yes` | at the stated time, every record of the file was unchanged |
+| `yes` | at the stated time, nothing that decides the verdict had changed |
 | `no` | the named records have changed: ask for a new file |
 | `not_shown` | nothing in the file has changed, but it lacks records, as a pass or the proof of a statement does |
 
-- **Any change counts**, because a hash cannot show what has changed. Another truck that uses the same declaration or
-  permit also gives `no`.
+- **Any change to those counts**, because a hash cannot show what has changed. Further trucks and ordinary imports
+  change none of them, so a current file's notices and its line on the imports may be out of date. A document's
+  replacement does change them, and so does any objection to the lot's goods that went home.
+- An earlier certificate, which has whole records, is compared by the rows that they give. Until its trip has rows, it
+  is compared by the records, so another truck with the same declaration or permit gives `no`. A gateway of release
+  0.14.0 cannot prove that a trip has no rows, and gives `not_shown` instead of `yes`.
 - An archive whose last block is over a day old gives `not_shown` instead of `yes`, and therefore exit status 3.
   `--max-age` sets another limit. For a gateway there is no limit by default, because its ledger may be quiet.
 - A source can withhold its newest checkpoint. Read the time in the answer, or refuse an old one with `--max-age`. Only
@@ -30,8 +34,9 @@ source then proves the present hash of each record in the file.
   compare records if your trust file requires national signatures. Evidence of conflicting histories cannot be checked
   with `--against` at all.
 - If the archive is newer than the file, the command replays the archive from its first entry, which takes long for a
-  large ledger. If the archive ends at the file's own checkpoint, the answer is `yes` as of that checkpoint, even if its
-  entries are damaged. Use `comity audit` to check the archive itself.
+  large ledger. If it ends at the checkpoint of a status proof or of a certificate with rows, the answer is `yes` as of
+  that checkpoint, even if its entries are damaged.
+  Use `comity audit` to check the archive itself.
 - In Python, pass the result of `comity.verify.open_source` in `Context.sources`.
 """
 
@@ -155,17 +160,26 @@ def _compare(
         # Imported here, because the proof of a statement needs no contract.
         from comity._contracts.proofs.freshness.records import proven_records
 
-        held = proven_records(data).values
-    if not held:
+        held = proven_records(data)
+    if held is None or not held.values:
         return Comparison(source.location, 1000 * min(head.quorum.timestamps.values(), default=0), is_whole=False)
     changed: tuple[str, ...] = ()
-    as_of_ms = found.assessment.as_of_ms or 0
-    if head.quorum.checkpoint.size > tree.size:
+    as_of_ms, follows_standings = found.assessment.as_of_ms or 0, True
+    # Even at the source's own checkpoint, a file without rows may be one from which its holder has removed them.
+    if head.quorum.checkpoint.size > tree.size or held.trip_key:
         proof = parse_freshness_proof(source.freshness_proof(data, head.note))
-        changed = changed_keys(proof, _accepted(proof.checkpoint_note, policy).checkpoint, tree, held)
+        hashes = {key: value_hash for key, value_hash, _ in proof.states}
+        has_rows_now = hashes.get(held.trip_key) is not None
+        # A gateway of release 0.14.0 knows no rows, and a file may lack a record from which they are projected.
+        knows_rows = not held.trip_key or held.trip_key in hashes
+        follows_standings = knows_rows and (held.projected is not None or not has_rows_now)
+        compared = held.to_compare(has_rows_now=has_rows_now) if knows_rows else held.values
+        keys = changed_keys(proof, _accepted(proof.checkpoint_note, policy).checkpoint, tree, compared)
+        keys = tuple(key for key in keys if follows_standings or key != held.trip_key)
+        changed = tuple(dict.fromkeys(held.record_keys.get(key, key) for key in keys))
         as_of_ms = proof.block.time_ms
     found.not_checked = tuple(AFTERWARDS if line.startswith(_ANSWERED) else line for line in found.not_checked)
     lacks_records = found.kind == "crossing" and any(
         each.topic == "not_shown" and each.value in LEFT_OUT for each in found.assessment.remarks
     )
-    return Comparison(source.location, as_of_ms, changed, is_whole=not lacks_records)
+    return Comparison(source.location, as_of_ms, changed, is_whole=follows_standings and not lacks_records)

@@ -123,7 +123,8 @@ def is_whole(goods: DeclaredGoods, mass_g: int, mrns: Collection[str], tolerance
 
     A declared mass is an estimate, so nine tenths of it are enough, as in the `escort` contract.
     """
-    is_most = 10 * mass_g >= 9 * goods.gross_mass_g and all(mrn in mrns for mrn in goods.movements)
+    has_all_trucks = all(mrn in mrns for mrn in goods.movements) and len(set(mrns)) >= goods.unnamed_movements
+    is_most = 10 * mass_g >= 9 * goods.gross_mass_g and has_all_trucks
     return is_most or tolerance.masses_agree(goods.gross_mass_g, mass_g, goods.totals)
 
 

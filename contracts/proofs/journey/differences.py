@@ -42,6 +42,7 @@ DIFFERENCES = {
     "predates": "the certificate of {subject} is not the cited one, and is dated before the onward declaration",
     "missing_leg": "the certificate of {subject} is cited, and is not in the file",
     "missing_truck": "goods of {subject} also go on in movement {seen}, which is not in the file",
+    "missing_unnamed_truck": "goods of {subject} also go on in a movement that is not in the file",
     "missing_start": "{subject} was dispatched from {expected}, and cites no leg before {seen}",
     "missing_end": "{subject} is bound for {expected}, and the file has no leg after {seen}",
     "not_crossed": "the goods of movement {subject} have not crossed",

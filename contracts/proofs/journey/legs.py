@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from comity._contracts.declaration.citations import Citation, citations_of
 from comity._contracts.declaration.comparison import declared_totals, six_digit_codes
+from comity._contracts.declaration.export_trucks import truck_count
 from comity._contracts.declaration.quantities import Totals
 from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity._contracts.escort.account import account
@@ -37,6 +38,7 @@ from comity._contracts.proofs.verifier_types import Context, Verification
 from comity._contracts.verdict.crossing import crossing_time_ms
 from comity._contracts.verdict.movement import delivered_early_g
 from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.standings import with_excerpts
 from comity._ledger.errors import Malformed
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof_check import Check, Verdict
@@ -81,6 +83,7 @@ class DeclaredGoods:
     version: int = 1
     lodged_ms: int = 0
     movements: tuple[str, ...] = ()  # those that are under way or have crossed
+    unnamed_movements: int = 0  # how many there are, if only an excerpt of its record is shown
 
     @property
     def route(self) -> str:
@@ -157,7 +160,13 @@ def declared_goods(record: Declaration) -> DeclaredGoods:
     count = record.consignment
     movements = () if count is None else tuple(mrn for mrn, _ in (*count.gone, *count.under_way))
     goods = goods_in(record.ucr, record.home_country, record.content.payload())
-    return replace(goods, version=record.version, lodged_ms=record.lodged_ms, movements=movements)
+    return replace(
+        goods,
+        version=record.version,
+        lodged_ms=record.lodged_ms,
+        movements=movements,
+        unnamed_movements=truck_count(record) if count is None else 0,
+    )
 
 
 def goods_in(ucr: str, home_country: str, content: Mapping[str, Any]) -> DeclaredGoods:
@@ -229,7 +238,7 @@ def _lost_since_count_g(timeline: Timeline) -> dict[str, int]:
 
 def declaration_records(certificate: Certificate, record: Movement) -> dict[str, Declaration | None]:
     """Return the declarations of a movement by UCR, with None for those that the certificate does not show."""
-    states = {key: value for key, value, _ in certificate.states or ()}
+    states = with_excerpts(record, {key: value for key, value, _ in certificate.states or ()})
     raws = {ucr: states.get(declaration_key(ucr)) for ucr in sorted(set(record.came_with()))}
     return {ucr: None if raw is None else decode_declaration(raw) for ucr, raw in raws.items()}
 

@@ -145,14 +145,20 @@ class Links:
                 yield Difference("order", citation.number)
         if self._is_known:
             for mrn in self._missing_trucks((leg.genesis_sha256, goods.ucr)):
-                yield Difference("missing_truck", goods.ucr, seen=mrn)
+                yield Difference("missing_truck" if mrn else "missing_unnamed_truck", goods.ucr, seen=mrn)
             if (at, goods.ucr) not in self._cited and goods.destination != leg.to_country:
                 yield Difference("missing_end", goods.ucr, goods.destination, leg.to_country)
 
     def _missing_trucks(self, key: _Key) -> list[str]:
-        """Return the absent movements of an onward declaration. Each truck of a first one may make its own journey."""
-        present = {leg.movement for leg in self.legs.values()}
-        return [mrn for mrn in self._goods[key].movements if self._citations(key) and (key[0], mrn) not in present]
+        """Return the absent movements of an onward declaration, with an empty text for any that no file names.
+
+        Each truck of a first declaration may make its own journey.
+        """
+        if not self._citations(key):
+            return []
+        goods, present = self._goods[key], {leg.movement for leg in self.legs.values()}
+        lacks_unnamed = goods.unnamed_movements > len({self.legs[at].movement for at in self._carrying.get(key, ())})
+        return [*(mrn for mrn in goods.movements if (key[0], mrn) not in present), *[""] * lacks_unnamed]
 
     def _arrivals(self, key: _Key) -> list[Arrival]:
         """Return all that a declaration cites, or nothing unless all of it is verified."""

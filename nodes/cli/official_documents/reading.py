@@ -125,6 +125,8 @@ def _coverage_lines(subject: str, coverage: _View) -> Iterator[str]:
             amount = f", takes {_amount(each['amount'], kind['unit'])}" if each["amount"] else ""
             yield f"  {each['id']}: {_words(each['status'])}{amount}{'' if kind['required'] else ' (not required)'}"
         yield from (f"  LACKING: {problem['message']}" for problem in kind["problems"])
+    if coverage.get("is_partial"):
+        yield "  other firms' documents for this truck are not shown to you"
 
 
 @click.command()

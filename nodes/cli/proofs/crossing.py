@@ -21,6 +21,7 @@ from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.ledger import command_parameter
 from comity._nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
 from comity._nodes.cli.proofs import printing
+from comity._nodes.cli.proofs.contents_options import contents_options
 from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -45,11 +46,7 @@ def crossing() -> None:
     "--policy", "--trust", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust."
 )
 @click.option("--out", required=True, type=FILE, help="File to write the certificate to; NAME.pdf prints it.")
-@click.option(
-    "--without-declarations",
-    is_flag=True,
-    help="Omit the declarations and the decisions on them, for readers who may not see them.",
-)
+@contents_options
 @signer_options
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def crossing_make(
@@ -59,6 +56,7 @@ def crossing_make(
     policy_path: Path,
     out: Path,
     without_declarations: bool,
+    with_records: bool,
     participant_id: str | None,
     key: KeyLocation | None,
     as_json: bool,
@@ -79,10 +77,10 @@ def crossing_make(
     policy = read_policy(policy_path)
     movement = canonical_identifier(parse_mrn, mrn, "--movement")
     if archive is not None:
-        raw = _from_archive(archive, policy, movement, not without_declarations)
+        raw = _from_archive(archive, policy, movement, not without_declarations, with_records)
     else:
         with open_client(gateway or "", participant_id, key) as client:
-            raw = from_gateway(client, policy, movement, not without_declarations)
+            raw = from_gateway(client, policy, movement, not without_declarations, with_records)
     write_certificate(out, policy, raw)
     show_certificate(out, policy, raw, as_json)
 
@@ -99,23 +97,25 @@ def write_certificate(out: Path, policy: bytes, raw: bytes) -> None:
     write_new(out, raw, FILE_MODE)
 
 
-def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) -> bytes:
+def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool, records: bool) -> bytes:
     from comity._api.documents.certificates.builder import NoSuchMovement, certificate_of_archive
 
     try:
         with progress_bar("entries") as progress:
-            return certificate_of_archive(archive, policy, mrn, declarations=declarations, progress=progress)
+            return certificate_of_archive(
+                archive, policy, mrn, declarations=declarations, records=records, progress=progress
+            )
     except (LedgerError, NoSuchMovement) as error:
         stop(f"{archive}: {error}", EXIT_FAILED)
     except OSError as error:
         stop(f"{archive}: {error.filename or ''}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
-def from_gateway(client: Client, policy: bytes, mrn: str, declarations: bool) -> bytes:
+def from_gateway(client: Client, policy: bytes, mrn: str, declarations: bool, records: bool) -> bytes:
     from comity._api.documents.certificates.builder import require_valid_certificate
     from comity._contracts.proofs.certificate import parse_certificate
 
-    gateway, raw = command_parameter("gateway"), client.certificate(mrn, declarations=declarations)
+    gateway, raw = command_parameter("gateway"), client.certificate(mrn, declarations=declarations, records=records)
     try:
         require_valid_certificate(policy, raw)
     except LedgerError as error:

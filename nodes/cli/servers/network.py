@@ -23,7 +23,6 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values, with_required_values
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
-from comity._nodes.setup.certificate_evidence import REHEARSAL_NOTE
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -171,10 +170,9 @@ def network_init(
         _usage_error(str(error))
     _warn(Genesis.decode(made.genesis.read_bytes()), production)
     if as_json:
-        click.echo(json.dumps(_network_json(made) | {"notes": [REHEARSAL_NOTE]}, indent=2))
+        click.echo(json.dumps(_network_json(made), indent=2))
     else:
         _show_network(made)
-        click.echo(REHEARSAL_NOTE)
 
 
 @network.command("trial")

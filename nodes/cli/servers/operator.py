@@ -259,7 +259,7 @@ gateway.add_command(gateway_move_in)
     required=True,
     type=click.Path(path_type=Path, dir_okay=False),
     help="gateway.toml of another gateway of this authority. Its settings and their files are copied, except its "
-    "name, addresses, own keys and certificate_evidence.",
+    "name, addresses and own keys.",
 )
 @click.option(
     "--ca",
@@ -290,7 +290,6 @@ def gateway_init(
     Then add its name to `gateways` in the validator.toml of each validator of the authority, and restart them.
     """
     from comity._nodes.config import Address, ConfigError, load_gateway_config
-    from comity._nodes.setup import certificate_evidence
     from comity._nodes.setup.provisioning.additional_gateway import make_gateway
     from comity._nodes.setup.provisioning.rehearsal_network import free_ports
 
@@ -304,8 +303,6 @@ def gateway_init(
         )
     except ConfigError as error:
         _usage_error(str(error))
-    if other.certificate_evidence:
-        click.echo(f"note: {certificate_evidence.mismatch_note(name, other.name)}", err=True)
     if as_json:
         document = {"name": name, "config": str(made), "http": str(http), "grpc": str(grpc)}
         click.echo(json.dumps(document, indent=2))

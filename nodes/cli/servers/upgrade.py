@@ -1,4 +1,4 @@
-"""The command `comity upgrade plan`."""
+"""The commands `comity upgrade plan` and `comity upgrade derive`."""
 
 import json
 import textwrap
@@ -8,23 +8,26 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_file
-from comity._nodes.cli.connection import gateway_option, open_client
+from comity._nodes.cli.connection import command_ledger, gateway_option, open_client, sign_for, signing_as
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_USAGE
+from comity._nodes.cli.keys import private_key
+from comity._nodes.cli.offline import progress_bar, stop
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity._nodes.setup.upgrade_plan import SettingChange, Step
 
 _ANY_KEY = "REGISTRAR_KEY"
+_NO_ROWS = "the validators have derived no rows: look for projection_failed in their logs"
 _NOT_CHECKED = "not checked. Add your installation's file to this command, or the files of your programs."
 
 
 @click.group(cls=OrderedGroup)
 def upgrade() -> None:
-    """Show the next step of an upgrade."""
+    """Show the next step of an upgrade, and complete it."""
 
 
 @upgrade.command("plan")
@@ -112,6 +115,43 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
     for remedy in plan.terminal_steps:
         click.echo(textwrap.indent(_text_of(remedy), "  "))
     click.echo(f"\nNext: {_text_of(step)}")
+
+
+@upgrade.command("derive")
+@gateway_option()
+@signing_as("participant")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+def derive(gateway: str, participant: str, key: KeyLocation, as_json: bool) -> None:
+    """Give firms the verdicts of the trips that ended before the contract `standing` was activated.
+
+    An officer or the registrar of either side runs it once, for both sides. It signs one statement for each trip that
+    lacks its standing rows, while the border keeps running. If it is interrupted, run it again.
+
+    Exit status: 0 every trip has its rows, 1 some trip lacks them, 2 usage error, 3 the gateway or its validators are
+    unavailable.
+    """
+    from comity._api.protocol.required_versions import versions_in_force
+    from comity._nodes.setup.earlier_trips import derive_trips, underived_trips
+
+    with open_client(gateway, participant, key) as client, progress_bar("trips") as progress:
+        if not versions_in_force(client.governance()).get("standing"):
+            stop("the contract standing is not in force yet: comity upgrade plan has the next step", EXIT_FAILED)
+        if not any(role.startswith("customs.") for role in client.participant(participant)["roles"]):
+            stop(f"{participant} may not derive trips: ask an officer or the registrar", EXIT_USAGE)
+        mrns, ledger, private = underived_trips(client), command_ledger(client), private_key(key)
+        results = derive_trips(client, mrns, lambda kind, mrn: sign_for(ledger, private, participant, kind, mrn, {}))
+        refusals = {}
+        for done, (mrn, refusal) in enumerate(results, 1):
+            refusals[mrn] = refusal
+            progress(done, len(mrns))
+        left = {mrn: str(refusals.get(mrn) or _NO_ROWS) for mrn in (underived_trips(client) if mrns else ())}
+    derived = len(set(mrns) - left.keys())
+    if as_json:
+        click.echo(json.dumps({"derived": derived, "failed": left}, indent=2))
+    else:
+        click.echo("\n".join((f"Trips derived: {derived}", *(f"{mrn}: {why}" for mrn, why in left.items()))))
+    if left:
+        stop(f"trips that still lack their rows: {len(left)}", EXIT_FAILED)
 
 
 def _terminal_gaps(gateway: str, registrar: str, key: str) -> dict[str, Any] | None:

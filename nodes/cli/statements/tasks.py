@@ -12,6 +12,7 @@ from comity._contracts.kernel.identifiers import parse_container, parse_hs, pars
 from comity._ledger.paths import is_dir
 from comity._nodes.cli.keys import read_public_key
 from comity._nodes.cli.offline import canonical_identifier, policy_option, read_policy
+from comity._nodes.cli.proofs.contents_options import contents_options
 from comity._nodes.cli.questions.records import record_of
 from comity._nodes.cli.record_text import KID_DIGITS, key_state
 from comity._nodes.cli.session import FILE, Session, with_decision, with_session
@@ -97,10 +98,12 @@ def seize(session: Session, truck: str, mass_g: int, declaration: str | None, **
 @click.command()
 @_truck
 @click.option("--out", "place", type=click.Path(), default=".", help="A file or a folder. Default: ./MRN.crossing.")
-@click.option("--without-declarations", is_flag=True, help="Omit them, for readers who may not see them.")
+@contents_options
 @policy_option
 @with_session
-def certificate(session: Session, truck: str, place: str, without_declarations: bool, policy_path: Path) -> None:
+def certificate(
+    session: Session, truck: str, place: str, without_declarations: bool, with_records: bool, policy_path: Path
+) -> None:
     """Fetch a crossing certificate, verify it, and say whether the crossing was in order.
 
     A plate means the vehicle's latest trip that has ended, preferring one that started. No file is overwritten.
@@ -110,7 +113,7 @@ def certificate(session: Session, truck: str, place: str, without_declarations: 
     from comity._nodes.cli.proofs import crossing
 
     policy, mrn = read_policy(policy_path), mrn_of(session.client, truck, "certificate")
-    raw = crossing.from_gateway(session.client, policy, mrn, not without_declarations)
+    raw = crossing.from_gateway(session.client, policy, mrn, not without_declarations, with_records)
     out = Path(place)
     if place.endswith(("/", os.sep)):
         out.mkdir(parents=True, exist_ok=True)

@@ -178,12 +178,14 @@ def _check_in_order(run: DemoRun, file: Path, issued: list[str]) -> None:
     with run.steps.step("in_order", "The carrier's certificate is in order, and names the goods' documents") as step:
         policy = run.places.policy(run.scenario.authorities[0].name).read_bytes()
         found = verify_file(file.read_bytes(), file.name, Context(policy, int(time.time())))
-        missing = set(issued) - {document["id"] for document in found.facts.get("documents") or ()}
-        require(not missing, f"{file.name} does not name {sorted(missing)}")
+        named = {each["id"] for each in found.facts.get("visible_documents") or found.facts.get("documents") or ()}
+        # An import permit could reveal the sealed buyer.
+        expected = [each for each in issued if not each.startswith("quota/")]
+        require(named & set(issued) == set(expected), f"{file.name} names {sorted(named)}: expected {expected}")
         verdict = found.assessment and found.assessment.in_order
         require(verdict == "yes", f"{file.name}: expected it in order, got {verdict}")
-        step.detail = f"{file.name}: {', '.join(issued)}"
-        step.summary = f"The carrier's certificate is in order, and names {issued[0]}"
+        step.detail = f"{file.name}: {', '.join(expected)}"
+        step.summary = f"The carrier's certificate is in order, and names {expected[0]}"
 
 
 def _print(run: DemoRun, certificate: Path, policy: str) -> Path | None:

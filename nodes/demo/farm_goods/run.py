@@ -52,9 +52,11 @@ def check_farm_goods(run: DemoRun, network: Network) -> None:
         )
         require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.last_output()}")
         verified = {file.name: each for file, each in zip(files, ended.report()["proofs"], strict=True)}
-        named = {document["id"] for each in verified.values() for document in each.get("documents", ())}
-        issued = {each["id"] for each in run.report["documents"]}
-        require(named == issued, f"the crossing certificates do not name {sorted(issued - named)}")
+        lists = (each.get("documents") or each.get("visible_documents", ()) for each in verified.values())
+        named = {document["id"] for each in lists for document in each}
+        # Only its own readers get an import permit's number.
+        issued = {each["id"] for each in run.report["documents"] if not each["id"].startswith("quota/")}
+        require(named >= issued, f"the crossing certificates do not name {sorted(issued - named)}")
         certificate = verified[WHEAT_HEALTH.id.replace("/", "-") + ".status-proof"]["summary"]
         require("exhausted" in certificate, f"the proof of the plant certificate says: {certificate}")
         run.report["papers"] = {"files": [f"papers/{name}" for name in verified], "printed": None}

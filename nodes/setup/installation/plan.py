@@ -52,7 +52,6 @@ from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program
-from comity._nodes.setup import certificate_evidence
 from comity._nodes.setup.installation import certificate_trust, delivered, gateways, machine_folders, programs
 from comity._nodes.setup.installation.changes import Changes, files_in
 from comity._nodes.setup.installation.enrolments import REASON, Draft, Enrolment, LedgerView
@@ -128,7 +127,6 @@ class Planner:
         self._history = History.load(site.folder)
         self._unstarted: list[str] = []
         self._peers: set[str] = set()
-        self._adds_evidence: dict[str, bool] = {}
 
     def plan(self) -> Changes:
         site, changes = self._site, self._changes
@@ -145,7 +143,6 @@ class Planner:
         for name in sorted(site.peers.keys() - self._peers):
             raise ConfigError(f"{site.path}: peers.{name}: no validator.toml in {site.folder} has such a peer")
         _check_sources(site)
-        self._compare_gateways()
         self._plan_history()
         self._plan_contexts()
         if self._ledger is not None:
@@ -161,12 +158,6 @@ class Planner:
         elif self._unstarted:
             changes.next = f"{changes.next} Apply again once these run: {', '.join(self._unstarted)}.".lstrip()
         return changes
-
-    def _compare_gateways(self) -> None:
-        enabled = [name for name, adds_evidence in self._adds_evidence.items() if adds_evidence]
-        for name in self._adds_evidence:
-            if enabled and name not in enabled:
-                self._changes.warnings.append(certificate_evidence.mismatch_note(name, enabled[0]))
 
     def _plan_history(self) -> None:
         history = self._history
@@ -217,8 +208,6 @@ class Planner:
             }
             if f"{program.stem}.toml" in own:
                 manifest["programs"][program.folder]["settings"] = settings
-                if program.kind == "gateways":
-                    self._adds_evidence[program.name] = settings.get(certificate_evidence.SETTING, False)
             before = earlier.get("programs", {}).get(program.folder, {}).get("settings", settings)
             if names := changed_settings(before, settings):
                 changes.note("set", f"{program.folder}: {names}")

@@ -17,7 +17,6 @@ from comity._nodes.config.declared import as_table
 from comity._nodes.config.gateway_rules import OWN_CERTIFICATE, check_shared_storage, default_tls
 from comity._nodes.config.map import place_tables
 from comity._nodes.config.shared_storage import shared_storage_tables
-from comity._nodes.setup import certificate_evidence
 from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, new_copier_key, with_envelope_keys
 from comity._nodes.setup.provisioning.node_folders import FileContents, gateway_keys, gateway_settings, write_files
 from comity._nodes.setup.provisioning.rehearsal_network import check_node_name
@@ -29,7 +28,6 @@ _match_name = re.compile(rf"(\*\.)?{_LABEL}(\.{_LABEL})*\.?", re.ASCII).fullmatc
 _NOT_COPIED = (
     *("name", "authority", "origin", "validators", "policy", "tls"),
     *("http_host", "http_port", "grpc_host", "grpc_port", "metrics_host", "metrics_port"),
-    certificate_evidence.SETTING,  # it discloses records, so an operator must choose it
 )
 
 

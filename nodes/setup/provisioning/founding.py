@@ -253,7 +253,7 @@ class FoundingCeremony:
         ]
         peers = [Peer(each.name, part.name, each.address) for part in agreement.parts for each in part.validators]
         network = replace(self.network, origin=agreement.terms.origin)
-        files = setting_files(network, agreement.genesis, parties, peers, _metrics_ports(network), adds_evidence=False)
+        files = setting_files(network, agreement.genesis, parties, peers, _metrics_ports(network))
         others = [part for part in agreement.parts if part.name != self.part.name]
         files |= {network.directory / _OTHER_PARTS / f"{part.name}{PART_SUFFIX}": part.text() for part in others}
         if copy_from is None:

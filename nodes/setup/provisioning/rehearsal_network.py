@@ -51,7 +51,6 @@ from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.config import Address, ConfigError, parse_address
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, required_values_refusal, with_required_values
 from comity._nodes.config.gateway_rules import check_shared_storage, default_tls
-from comity._nodes.setup import certificate_evidence
 from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
 from comity._nodes.setup.provisioning.founding_corridor import corridor_refusal
 from comity._nodes.setup.provisioning.node_folders import (
@@ -286,7 +285,7 @@ def init_network(
     parties = [Party(each.name, each.country, each.ca.certificate_pem) for each in made]
     peers = [Peer(each.name, each.authority, str(each.peer_address)) for each in validators]
     metrics_ports = {each.name: next(ports) for each in gateways}
-    files |= setting_files(network, genesis, parties, peers, metrics_ports, adds_evidence=True)
+    files |= setting_files(network, genesis, parties, peers, metrics_ports)
     if documents:
         files = _with_documents(files, network, {each.name: each.ca_certificate for each in parties})
     write_files(files | {root / "network.toml": network_toml(network)})
@@ -362,8 +361,6 @@ def setting_files(
     parties: Sequence[Party],
     peers: Sequence[Peer],
     metrics_ports: Mapping[str, int],
-    *,
-    adds_evidence: bool,
 ) -> FileContents:
     """Return the files that follow from the agreement: the genesis record, the policies and the nodes'
     configuration. `metrics_ports` has a port for each gateway.
@@ -404,7 +401,7 @@ def setting_files(
             gateways=[each.name for each in network.gateways if each.authority == validator.authority],
             signs=() if own else ("cosigner", "log"),
         )
-    chosen = {certificate_evidence.SETTING: adds_evidence, "unbound_tokens": False}
+    chosen = {"unbound_tokens": False}
     for gateway in network.gateways:
         files |= gateway_settings(
             gateway.config.parent,

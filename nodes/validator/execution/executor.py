@@ -371,6 +371,9 @@ class BlockProcessor:
                 error=error.name,
                 traceback=error.traceback,
             )
+        for key, error in execution.projection_failures:
+            self.last_failure_s = self._clock.monotonic_s()
+            self._log.error("projection_failed", index=index, record=key, error=error.name, traceback=error.traceback)
 
     def _update_memory(self, changes: Mapping[str, bytes | None], accepted: Sequence[Statement]) -> None:
         """Update the state in memory after a block has been written."""

@@ -149,7 +149,7 @@ def pending_work(sources: StatusSources) -> Iterator[Observation]:
 def _contained_errors(sources: StatusSources) -> Iterator[Observation]:
     failed_s = sources.execution.last_failure_s
     if failed_s is not None and sources.clock.monotonic_s() - failed_s < CONTAINED_ERROR_SHOWN_S:
-        yield Observation("execution_failed", "", "a contract raised an error on a statement, which was rejected")
+        yield Observation("execution_failed", "", "an error cost a statement its effect, or a record its rows")
     if set_aside := parts_lacking(sources.stores.state_lists.set_aside, sources.stores.log_index.set_aside):
         yield Observation(
             "records_set_aside", "", f"records that lists or figures lack after an error: {len(set_aside)}"

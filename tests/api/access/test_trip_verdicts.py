@@ -34,11 +34,10 @@ async def listed(reader, who, query=""):
     return {trip["mrn"]: trip.get("verdict") for trip in trips}
 
 
-@pytest.mark.parametrize("certificate_evidence", [True, False])
 @pytest.mark.parametrize("who", [STEPPE, SILK, AGRO, RIVAL, CN])
-async def test_both_routes_agree_with_the_readers_certificate(day, tmp_path, who, certificate_evidence):
+async def test_both_routes_agree_with_the_readers_certificate(day, tmp_path, who):
     post, _, trucks = day
-    async with reader_of(post, tmp_path, certificate_evidence=certificate_evidence) as reader:
+    async with reader_of(post, tmp_path) as reader:
         verdicts = await listed(reader, who)
         assert verdicts
         query = "&".join(f"mrn={mrn}" for mrn in (*trucks.values(), c.make_mrn(999)))
@@ -58,7 +57,7 @@ async def test_a_trip_that_is_simply_under_way_needs_no_attention(day, tmp_path)
         "refused": ("no", True),
         "under way": ("not_yet", False),
         "another carrier's": ("yes", False),
-        "groupage": ("not_shown", True),
+        "groupage": ("no", True),
     }
 
 

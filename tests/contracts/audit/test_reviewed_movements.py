@@ -87,7 +87,7 @@ def test_only_the_trucks_of_a_declaration_depend_on_it(post):
 
 
 def test_a_fault_that_is_resolved_is_none(post, monkeypatch):
-    for name in ("of_declaration", "of_inspection"):
+    for name in ("of_declaration", "of_document"):
         monkeypatch.setattr(f"comity._contracts.audit.dependent_movements.{name}", lambda _: [Mock(stands=False)])
     assert faults_of(post.state, f"declaration/{post.declare()}") == set()
     assert faults_of(post.state, f"document/{post.certificate(30)}") == set()

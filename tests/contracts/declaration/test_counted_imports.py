@@ -86,7 +86,7 @@ def test_an_export_is_a_lot_until_one_truck_has_nearly_all_of_it():
 @pytest.mark.parametrize(("change", "is_superseded"), [({}, True), ({"version": 2}, False), ({"exits": 2}, False)])
 def test_masses_settle_a_cancellation_only_for_one_truck_and_one_version(change, is_superseded):
     record = replace(record_of(lot_with(release=30)), **{"consignment": None, "exits": 1} | change)
-    assert import_coverage.is_superseded(record, replace(record.imports[0], state="cancelled")) == is_superseded
+    assert import_coverage.is_released_whole(record) == is_superseded
 
 
 @pytest.mark.parametrize(

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS
-from comity._contracts.proofs.assessment.import_status import import_status
 from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, MemoryPost, grams
 from tests.support.lots.lot import Lot
+from tests.support.proofs.standings import import_status
 
 
 def lot_of(trucks=1, tonnes=None):

@@ -4,10 +4,10 @@ import pytest
 
 from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.import_procedures import import_state_text
-from comity._contracts.proofs.assessment.import_status import import_status
 from comity._contracts.queries.figures.trade import trade_share
 from tests.support.harnesses.memory_post import MACHINES, grams
 from tests.support.lots.lot import Lot, number
+from tests.support.proofs.standings import import_status
 
 
 def status(lot):

@@ -18,7 +18,9 @@ def lot():
 
 
 def lifters(lot, truck):
-    remarks = verify(crossing_certificate(lot.post, lot.trucks[truck]), POLICY).verification.assessment.remarks
+    remarks = verify(
+        crossing_certificate(lot.post, lot.trucks[truck], records=True), POLICY
+    ).verification.assessment.remarks
     return [(each.subject, each.seen) for each in remarks if each.topic == "lifted_refusal"]
 
 

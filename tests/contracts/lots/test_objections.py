@@ -9,7 +9,7 @@ from comity.verify import Context, audit, verify, verify_file
 from tests.support.contracts.customs import colleague
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import crossing_certificate
-from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.chained_post import ChainedPost, found_without_rows
 from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, GATE, KZ, MACHINES, WHEAT, WHY, MemoryPost, T
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots.checks import routine_obstacle, verdict
@@ -511,13 +511,14 @@ def test_a_holder_gains_nothing_by_leaving_records_out():
     free(post, ucr)
     whole = parse_certificate(crossing_certificate(post, mrn))
 
-    for prefix in ("freeing/", "declaration/"):
+    for prefix in ("freeing/", "standings/export/", "standings/truck/", "standings/trip/"):
         stripped = replace(whole, states=tuple(each for each in whole.states if not each[0].startswith(prefix)))
         assert verify(stripped.encode(), POLICY).in_order != "yes"
     assert verify(whole.encode(), POLICY).in_order == "yes"
 
 
-def test_only_a_doubt_that_the_last_release_would_miss_gets_the_new_tag():
+def test_only_a_doubt_that_release_0_13_0_would_miss_gets_the_tag_6(monkeypatch):
+    found_without_rows(monkeypatch)
     post = ChainedPost()
     ucr = post.declare(90)
     refused = post.trip(ucr, "discharged")

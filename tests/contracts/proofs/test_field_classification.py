@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from comity._contracts import standing
 from comity._contracts import verdict as summary
 from comity._contracts.declaration import import_coverage, procedure_marks
 from comity._contracts.declaration.record import Declaration
@@ -131,6 +132,7 @@ def test_every_field_is_classified_once(part):
 def test_the_summary_reads_every_adverse_field():
     files = [
         *Path(summary.__file__).parent.glob("*.py"),
+        *Path(standing.__file__).parent.glob("*.py"),
         *(Path(each.__file__) for each in (account, import_coverage, procedure_marks, proposals)),
     ]
     read = {name for each in files for name in re.findall(r'[."](\w+)', each.read_text())}

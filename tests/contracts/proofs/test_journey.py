@@ -81,7 +81,7 @@ EXPECTED = {
     "convoy, 3 t lost": ("differs", "", "mass"),
     "convoy, 3 t moved under seal": ("differs", "", "mass mass"),
     "convoy, one resealed": ("differs", "", "seals"),
-    "convoy without a truck": ("incomplete", "missing_truck", ""),
+    "convoy without a truck": ("incomplete", "missing_unnamed_truck", ""),
     "convoy with a declaration for each truck": ("holds", "", ""),
     "not ended": ("holds", "", ""),
     "earlier than the cited one": ("not_compared", "", "maybe_older"),
@@ -176,7 +176,7 @@ def test_one_certificate_says_that_what_it_cites_is_not_checked():
     note = {"kind": "certificate", "ledger": "no.example/such", "record": "escort/X", "sha256": bytes(32)}
     border.must("declaration.note", "kz-customs/officer", ucr, note)
     expected = f"the previous leg that {ucr} cites: X on no.example/such, SHA-256 {'00' * 32}"
-    assert expected in verified(border.certificate(mrn), [border.policy]).not_checked
+    assert expected in verified(border.certificate(mrn, records=True), [border.policy]).not_checked
 
 
 @pytest.mark.parametrize("legs", [[], [1], [b""] * (MAX_LEGS + 1), b""])

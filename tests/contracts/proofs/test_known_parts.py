@@ -12,7 +12,7 @@ from tests.support.ledger.bundles import BUNDLES, WORLD
 STATEMENT = b"\xd2\x84" + bytes(30)
 PROOF = b"c2sp.org/tlog-proof@v1\n"
 LATER_PROOF = b"c2sp.org/tlog-proof@v2\n"
-CROSSING = ["comity.crossing.v6", *range(7)]
+CROSSING = ["comity.crossing.v7", *range(7)]
 LATER_CROSSING = ["comity.crossing.v99", *range(9)]
 JOURNEY = "comity.journey.v1"
 FILES = {

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._contracts.proofs.assessment.proofs import assess_statement
 from comity._contracts.proofs.assessment.result import Current
 from comity._contracts.proofs.freshness.check import NO_TREE
@@ -12,7 +13,6 @@ from comity._contracts.proofs.journey.file import encode_journey
 from comity._contracts.proofs.journey.legs import FAILS, by_ledger, check_leg
 from comity._contracts.proofs.sibling_statement import sibling_statement
 from comity._contracts.registry.record import decode_participant
-from comity._contracts.verdict.remarks import MAX_NOTES_KEPT
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.receipt import format_transparent
 from comity.verify import Context, verify_file

@@ -29,7 +29,11 @@ def test_missing_advice_raises_an_error_that_says_where_to_add_it(monkeypatch: p
 def test_every_contract_outcome_is_reachable_by_some_statement_kind() -> None:
     kinds = kinds_by_outcome()
     unmet = {outcome for outcome in Outcome if outcome not in kinds and outcome not in STATEMENT_OUTCOMES}
-    assert {outcome for outcome in unmet if outcome is not Outcome.ACCEPTED and outcome < 900} == set()
+    assert {outcome for outcome in unmet if outcome is not Outcome.ACCEPTED and outcome < 900} == {
+        # The kernel needs these of every contract, but the only event of `standing` creates its record.
+        Outcome.STANDING_UNKNOWN,
+        Outcome.STANDING_TRANSITION_NOT_ALLOWED,
+    }
 
 
 def test_a_page_of_outcomes_has_an_anchor_for_each() -> None:

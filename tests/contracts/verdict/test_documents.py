@@ -8,7 +8,8 @@ import pytest
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
-from comity._contracts.verdict.documents import CHANGES_KEPT, _of_use, of_documents, of_used_document
+from comity._contracts.verdict.documents import CHANGES_KEPT, _of_use, _with_replacements, of_documents
+from comity._contracts.verdict.standings import ProjectedStandings
 from tests.contracts.verdict.records_support import (
     ABROAD,
     AFTER,
@@ -38,6 +39,12 @@ def issued():
     return SimpleNamespace(states=post.state.records, **records)
 
 
+def of_used_document(document, crossed_ms=None, *replacements):
+    stored = (replace(each, notes=tuple(map(tuple, each.notes))) for each in (document, *replacements))
+    standings = ProjectedStandings({each.key(each.subject): each.encode() for each in stored})
+    return list(_of_use(_with_replacements(standings, document.subject, crossed_ms), movement(), crossed_ms))
+
+
 def cleared_by(authority, result="satisfactory"):
     return {"valid_until_ms": BEFORE, "notes": (note(result, authority),)}
 
@@ -55,7 +62,7 @@ def cleared_by(authority, result="satisfactory"):
         ({"notes": (note(""),) * MAX_NOTES_KEPT}, "not_shown:entries"),
         ({"used": 31 * T}, ""),
         ({"used": 60 * T}, "use:overdrawn"),
-        ({"used": 60 * T, "replaced_by": "another"}, ""),
+        ({"used": 60 * T, "replaced_by": "another"}, "not_shown:document"),
     ],
 )
 def test_a_certificate_for_the_goods_counts_as_it_stands_now(issued, changes, expected):
@@ -111,12 +118,13 @@ def test_an_approval_that_stands_spoils_no_crossing(issued, changes, expected):
     ],
 )
 def test_only_a_recognised_replacement_for_this_truck_ends_a_withdrawal(issued, changes, stands):
-    chain = {"old": replace(issued.certificate, state="withdrawn"), "new": replace(issued.certificate, **changes)}
-    assert ("document:withdrawn" in names(_of_use(chain, movement(), NOW))) is stands
+    old = replace(issued.certificate, state="withdrawn", replaced_by="new")
+    new = replace(issued.certificate, subject="new", replaces=old.subject, **changes)
+    assert ("document:withdrawn" in names(of_used_document(old, NOW, new))) is stands
 
 
 def test_a_replacement_that_the_file_leaves_out_is_not_shown(issued):
-    assert names(_of_use({"old": issued.certificate, "new": None}, movement(), NOW)) == {"not_shown:document"}
+    assert names(of_used_document(replace(issued.certificate, replaced_by="new"), NOW)) == {"not_shown:document"}
 
 
 def test_an_inspection_counts_unless_it_is_withdrawn_or_a_finding_has_taken_it_up(issued):

@@ -9,7 +9,9 @@ from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEP
 from comity._contracts.declaration.consignment_record import ExportBalance
 from comity._contracts.declaration.export_trucks import shipped_g
 from comity._contracts.declaration.record import ListedGoods
-from comity._contracts.verdict.later_events import of_declaration
+from comity._contracts.verdict.crossing import crossing_time_ms
+from comity._contracts.verdict.later_events import of_declaration, of_export
+from comity._contracts.verdict.standings import ProjectedStandings
 from tests.contracts.verdict.imports_support import (
     CANCELLED,
     EXAMINED,
@@ -19,12 +21,16 @@ from tests.contracts.verdict.imports_support import (
     export,
     imported,
 )
-from tests.contracts.verdict.records_support import AFTER, BEFORE, NOW, STATEMENT, names, note
+from tests.contracts.verdict.records_support import BEFORE, NOW, STATEMENT, movement, names, note
 from tests.support.harnesses.memory_post import MACHINES, T
 
 
 def remarks(record, mrn=TRUCK):
-    return names(of_declaration(record, mrn, NOW))
+    if mrn is None:
+        return names(of_declaration(record))
+    standings = ProjectedStandings({})
+    # These tests are not about objections, which a refused truck never gets.
+    return names(of_export(movement(), standings.export(record, mrn)._replace(is_refused=True), standings))
 
 
 def test_the_net_mass_settles_a_cancellation_and_the_gross_mass_does_not():
@@ -78,9 +84,9 @@ def test_the_goods_of_a_separate_list_contradict_no_import():
     assert remarks(record.amended(content=content)) == set()
 
 
-def test_too_great_a_total_counts_only_against_trucks_with_a_release():
+def test_too_great_a_total_is_a_notice_for_every_truck():
     record = export(*(imported("released", 60, number, movements=(TRUCK,)) for number in "12"), trucks=2)
-    assert (remarks(record), remarks(record, OTHER_TRUCK)) == ({"import_total:mass"}, set())
+    assert remarks(record) == remarks(record, OTHER_TRUCK) == {"import_total:mass"}
 
 
 @pytest.mark.parametrize(("exits", "expected_g"), [(0, 0), (1, 30 * T)])
@@ -88,10 +94,10 @@ def test_before_masses_were_tracked_a_truck_had_the_whole_export(exits, expected
     assert shipped_g(export().amended(consignment=None, exits=exits)) == expected_g
 
 
-@pytest.mark.parametrize(("since_ms", "topic"), [(BEFORE, "recognition"), (AFTER, "later_recognition")])
-def test_a_lots_suspension_spares_only_the_trucks_that_crossed_before_it(since_ms, topic):
+@pytest.mark.parametrize(("later_ms", "topic"), [(0, "recognition"), (1, "later_recognition")])
+def test_a_lots_suspension_spares_only_the_trucks_that_crossed_before_it(later_ms, topic):
     record = export(trucks=2)
-    suspended = replace(record.recognition, state="suspended", since_ms=since_ms)
+    suspended = replace(record.recognition, state="suspended", since_ms=crossing_time_ms(movement()) + later_ms)
     assert remarks(record.amended(recognition=suspended)) == {f"{topic}:suspended"}
 
 

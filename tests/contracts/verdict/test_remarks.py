@@ -8,8 +8,10 @@ import pytest
 from comity._contracts.escort.additions import WeatherGain
 from comity._contracts.escort.record_parts import Control
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
+from comity._contracts.verdict.later_events import _of_suspension
 from comity._contracts.verdict.remark import verdict_of
-from comity._contracts.verdict.remarks import of_breaches, of_movement, of_statements, of_suspension
+from comity._contracts.verdict.remarks import of_breaches, of_movement, of_statements
+from comity._contracts.verdict.standings import ProjectedStandings
 from tests.contracts.verdict.records_support import (
     HOME,
     NOW,
@@ -110,8 +112,8 @@ def test_a_crossing_against_a_hold_is_one_breach_whether_or_not_the_contract_rec
 @pytest.mark.parametrize(("gap", "expected"), [((1, NOW), {"breach:unrecognised"}), ((1, 2), set())])
 def test_a_reported_suspension_is_a_breach_if_the_truck_crossed_during_it(gap, expected):
     declaration = crossing()[0].declaration(UCR).with_additions(unrecognised=(gap,))
-    timeline = movement(findings=(finding("unrecognised", subject=UCR),)).timeline
-    assert names(of_suspension(timeline, declaration)) == expected
+    truck = movement(findings=(finding("unrecognised", subject=UCR),))
+    assert names(_of_suspension(truck, ProjectedStandings({}).export(declaration, truck.plan.mrn))) == expected
 
 
 def test_without_a_record_the_statements_about_its_subject_give_the_bad_news():

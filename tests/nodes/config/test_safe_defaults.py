@@ -20,7 +20,6 @@ SETTINGS_MODULES = (
 )
 WEAKEN = {"plaintext", "trust_refusals", "delivered_on_409", "sealed_values", "amend", "cancels_unused_plans"}
 WEAKEN |= {"ignore_unknown_references", "answers_by_first_reference", "decides_on_newest_file", "customs_lane"}
-WEAKEN |= {"certificate_evidence"}
 PROTECT = {"required", "yes_needs_plate", "needs_attested_tare", "needs_named_carrier", "unique_ids", "refuse"}
 PROTECT |= {"weighed_until_open"}
 # These describe the site or choose a feature, or another part checks what they allow.
@@ -30,6 +29,7 @@ EXPLAINED = {
     "open": "an output goes to the authority's own system, which is what its envelope key is for",
     "opens_offline": "a lane opens offline only for a truck whose pass it has verified and compared",
     "unbound_tokens": "every command that writes a gateway's file sets it to false; older files keep their meaning",
+    "certificate_evidence": "it is read only so that an earlier file opens, and has no effect",
     "backup": "its absence chooses the first gateway",
     "until_open": "its absence is `weighed_until_open`",
 }

@@ -9,6 +9,7 @@ import sys
 import pytest
 
 from comity._contracts.catalogue import default_versions
+from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.registry.terminal_steps import STEPS
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from comity.client import RejectedStatement
@@ -114,6 +115,12 @@ def use_network(registrars, out):
     wait_until(lambda: all([registrars.follow_plan(side) for side in urls]), "the activation")  # noqa: C419
     assert registrars.versions("kz-kgd").items() >= default_versions().items()
 
+    derived = [
+        json.loads(run_command("upgrade", "derive", *registrars.options(side), "--json", status=0).stdout)
+        for side in urls
+    ]
+    assert derived[1] == {"derived": 0, "failed": {}}
+
     trust = out / "kz-kgd.trust"
     options = ("--genesis", network.genesis, "--authority", "kz-kgd", "--any-validator")
     run_command("trust", "create", *options, "--out", trust, status=0)
@@ -124,6 +131,8 @@ def use_network(registrars, out):
         fetched = out / f"{mrn}.crossing"
         run_command("movement", "certificate", mrn, "--out", fetched, "--trust", trust, *post.options_of(KZ), status=0)
         assert verify(fetched, trust).authentic == "yes"
+        certificate = parse_certificate(fetched.read_bytes())
+        assert certificate.states is None or certificate.timeline_tag == "comity.crossing.v7"
     assert registrars.audit("kz-kgd", out / "after") > statements
 
 

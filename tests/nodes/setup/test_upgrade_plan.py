@@ -191,11 +191,18 @@ def test_a_lane_is_upgraded_before_any_contract_is_proposed():
     assert plan_of(NEW, programs=programs).next_step().node == "exit"
 
 
-@pytest.mark.parametrize("reported", [{}, {"certificate_evidence": False}, {"certificate_evidence": True}])
-def test_the_plan_says_what_evidence_would_reveal_until_it_is_on(reported):
-    plan = plan_for(status_of({}) | reported, [], {"contracts": []})
-    is_explained = any("other carriers' trips" in note and "should agree first" in note for note in plan.notes)
-    assert is_explained != reported.get("certificate_evidence", False)
+@pytest.mark.parametrize(
+    ("contracts", "expected"),
+    [
+        ([], ["banks and other readers"]),
+        ([{"name": "standing", "version": 1, "since": {"height": 9}}], ["comity upgrade derive"]),
+        ([{"name": "standing", "version": 1, "since": None}], []),
+    ],
+)
+def test_the_plan_says_which_trips_give_firms_no_verdict(contracts, expected):
+    notes = plan_for(status_of({}), [], {"contracts": contracts}).notes
+    assert len(notes) == len(expected)
+    assert all(text in note for text, note in zip(expected, notes, strict=True))
 
 
 @pytest.mark.parametrize(

@@ -99,6 +99,15 @@ def test_only_an_older_gateway_is_told_to_refuse_unbound_tokens(tmp_path):
     assert changes_in(older.validators[0].config, ORIGIN) == []
 
 
+def test_a_gateways_file_with_certificate_evidence_still_loads(tmp_path):
+    file = make_network(tmp_path).network.gateways[0].config
+    file.write_text(f"certificate_evidence = true\n{file.read_text()}")
+
+    (change,) = changes_in(file, ORIGIN)
+
+    assert ("has no effect" in change.text, change.comes_first) == (True, False)
+
+
 @pytest.fixture
 def desk(tmp_path, monkeypatch):
     founded_desk(tmp_path, monkeypatch)

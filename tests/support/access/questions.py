@@ -246,6 +246,7 @@ def _of_writers(story: s.AccessStory[Any]) -> Iterator[Question]:
     yield Question("/v1/enrolments", sided=True)
     yield Question(f"/v1/enrolments/{NOTHING}", "", "DELETE", sided=True)
     yield Question("/v1/terminal-gaps")
+    yield Question("/v1/underived")
     yield Question(f"/v1/lanes/holds/lift?movement={s.MRN}", sided=True)
     yield Question("/v1/lanes/holds/review?unreviewed_ms=1", "", "POST", sided=True)
     yield Question("/v1/erasures", "", "POST", b"no request", COSE)

@@ -4,9 +4,11 @@ import os
 from contextlib import asynccontextmanager
 
 from comity._contracts.declaration.private_fields import conceal, default_sealed_fields
+from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.proofs.assessment.certificate import assess_certificate
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
+from comity._contracts.standing.rows import Excerpt, decode_row
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
 from tests.support.harnesses.both_gateways import both_gateways
@@ -22,7 +24,7 @@ PARTIES = (STEPPE, SILK, AGRO, KZ, CN)
 
 class WheatPost(ChainedPost):
     def __init__(self):
-        super().__init__(9)
+        super().__init__()
         kinds = ["origin", "phytosanitary", "producer", "quota", "inspection", "road_permit"]
         self.add(AGENCY, "agency", document_kinds=sorted(kinds))
         self.add(RIVAL, "declarant")
@@ -76,8 +78,8 @@ class Reader:
     async def get(self, who, path):
         return await self.gateway.ask("GET", f"/v1/{path}", self.gateway.token(who))
 
-    async def certificate(self, who, mrn):
-        answer = await self.get(who, f"movements/{mrn}/certificate")
+    async def certificate(self, who, mrn, query=""):
+        answer = await self.get(who, f"movements/{mrn}/certificate{query}")
         assert answer.status == 200, answer.body
         return answer.body
 
@@ -87,13 +89,20 @@ class Reader:
     async def verdicts(self, mrn, parties=PARTIES):
         return [(await self.assessment(who, mrn)).in_order for who in parties]
 
-    async def records(self, who, mrn):
-        """Return the UCRs and the documents' ids whose records the party's certificate has."""
-        states = parse_certificate(await self.certificate(who, mrn)).states
+    async def named(self, who, mrn, query=""):
+        """Return the UCRs and the documents' ids that the party's certificate prints."""
+        states = {key: raw for key, raw, _ in parse_certificate(await self.certificate(who, mrn, query)).states if raw}
+        displays = (raw for key, raw in states.items() if key.startswith("display/document/"))
+        documents = {OfficialDocument.decode(decode_row(Excerpt, raw).record).subject for raw in displays}
+        return documents | {key.split("/", 2)[2] for key in states if key.startswith("display/export/")}
+
+    async def records(self, who, mrn, query="?records=true"):
+        """Return the UCRs and the documents' ids whose whole records the party's certificate has."""
+        states = parse_certificate(await self.certificate(who, mrn, query)).states
         return {key.partition("/")[2] for key, _, _ in states if key.startswith(("declaration/", "document/"))}
 
 
 @asynccontextmanager
-async def reader_of(post, folder, authority="kz-kgd", certificate_evidence=True):
-    async with both_gateways(post, folder, certificate_evidence=certificate_evidence) as gateways:
+async def reader_of(post, folder, authority="kz-kgd"):
+    async with both_gateways(post, folder) as gateways:
         yield Reader(gateways[authority])

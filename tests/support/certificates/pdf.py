@@ -44,11 +44,11 @@ class Sale(WitnessedPost):
         ucr = self.declare(consignee=FORMER_BUYER)
         self.correct(ucr, 30, consignee=BUYER)
         self.mrn = self.crossing(ucr=ucr, unload={"as_declared": False, "findings": ["200 of 600 bags are missing"]})
-        self.proof = self.certificate(self.mrn)
+        self.proof = self.certificate(self.mrn, records=True)
         declaring = [entry for entry in parse_certificate(self.proof).statements if "content" in entry[1].payload]
         self.former, self.present = map(self._disclosure, declaring, self._openings, strict=False)
         self.describe(self.yard, "An unrelated entry")
-        self.unchanged = self.certificate(self.mrn)
+        self.unchanged = self.certificate(self.mrn, records=True)
         self.do("note", KZ, self.mrn, {"kind": "remark", "note": "Counted again"})
         self.later = self.certificate(self.mrn)
 

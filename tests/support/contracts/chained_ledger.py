@@ -1,5 +1,7 @@
 """The ledger under every post whose statements are signed and chained."""
 
+from types import SimpleNamespace
+
 from comity._contracts.catalogue import default_versions
 from comity._contracts.execute import execute_block, genesis_state
 from comity._contracts.kernel.outcome import Outcome
@@ -16,7 +18,7 @@ from tests.support.harnesses.signed_chain import SignedChain, check_signature, s
 def founding_versions(escort):
     """Return the contracts of a network that is set up with this version of `escort`."""
     versions = versions_with(escort)
-    return {name: min(versions[name], newest) for name, newest in default_versions().items()}
+    return {name: min(versions[name], newest) for name, newest in default_versions().items() if name in versions}
 
 
 class IndexedChain(SignedChain):
@@ -82,12 +84,13 @@ class ChainedLedger(c.BaseLedger):
     def take(self, statement):
         self.last_statement = statement
         self.now_ms += self._delay_ms
-        execution, outcome, _ = execute_block(
+        execution, outcome, changes = execute_block(
             self.state, self.now_ms, self.height, lambda block: block.execute(statement, check_signature)
         )
         self.detail = execution.detail
         if outcome is Outcome.ACCEPTED or execution.fired:
-            self.book.append(execution, [statement] if outcome is Outcome.ACCEPTED else [])
+            # Reading `execution.changes` again would derive the rows a second time, which no validator does.
+            self.book.append(SimpleNamespace(changes=changes), [statement] if outcome is Outcome.ACCEPTED else [])
         self.now_ms += self._pause_ms
         return outcome
 

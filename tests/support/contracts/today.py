@@ -38,6 +38,7 @@ def versions_with(escort: int) -> dict[str, int]:
     versions = {**newest_versions(), "escort": escort}
     if escort < 12:
         versions |= {"declaration": 6}
+        del versions["standing"]
     if escort < 11:
         versions |= {"document": 3, "weather": 1}
     if escort < 10:

@@ -96,7 +96,15 @@ def eventful_day(escort=4):
     return post, SimpleNamespace(**names, breached=breached, undone=undone, scan=scan, reached_ms=reached_ms)
 
 
+def found_without_rows(monkeypatch):
+    """Make each new chain begin without the contract `standing`, so that its certificates have whole records."""
+    earlier = {name: each for name, each in default_versions().items() if name != "standing"}
+    monkeypatch.setattr(chained_ledger, "default_versions", lambda: earlier)
+
+
 def use_released_contracts(monkeypatch):
     """Make each new chain begin without the contracts that release 0.6.0 and earlier ones cannot read."""
-    released = {name: each for name, each in default_versions().items() if name not in ("equipment", "weather")}
+    released = {
+        name: each for name, each in default_versions().items() if name not in ("equipment", "weather", "standing")
+    }
     monkeypatch.setattr(chained_ledger, "default_versions", lambda: released | {"escort": 7, "registry": 4, "trip": 2})

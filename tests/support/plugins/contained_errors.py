@@ -9,7 +9,14 @@ from contextlib import contextmanager
 
 from comity._contracts.kernel.containment import ContainedError
 
-LOG_EVENTS = ("execution_failed", "trial_failed", "record_set_aside", "hour_not_summarised", "mass_check_failed")
+LOG_EVENTS = (
+    "projection_failed",
+    "execution_failed",
+    "trial_failed",
+    "record_set_aside",
+    "hour_not_summarised",
+    "mass_check_failed",
+)
 
 _describe = ContainedError.of
 _expectations = []

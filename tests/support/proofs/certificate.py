@@ -2,7 +2,6 @@
 
 from dataclasses import dataclass, replace
 
-from comity._api.documents.certificates.builder import related_keys
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.proofs.certificate import Abridgement, make_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
@@ -13,6 +12,7 @@ from tests.support.contracts import corridor as c
 from tests.support.harnesses.signed_chain import COSIGNERS, POLICY
 from tests.support.ledger import corridor
 from tests.support.proofs.proving import Proven
+from tests.support.proofs.standings import whole_records
 
 ABRIDGED = Abridgement((), (), False)
 
@@ -94,7 +94,7 @@ def parts_of(book, mrn=c.MRN):
     state = book.chain.state
     record = book.record(mrn)
     movement = decode_movement(record[0])
-    states = tuple((key, state.get(key), state.prove(key).encode()) for key in sorted(related_keys(movement, state)))
+    states = tuple((key, state.get(key), state.prove(key).encode()) for key in sorted(whole_records(movement, state)))
     shown = frozenset(book.entries(mrn, movement.came_with(), record=True))
     return CertificateParts(
         mrn, tuple(book.chain.entries(0, book.size)), shown, record, states if movement.timeline else None

@@ -21,7 +21,8 @@ from tests.support.harnesses.signed_chain import POLICY
 
 def answer_of(book, file, note=None):
     """Return the true freshness proof for a file, as of the ledger's last block."""
-    tree, values = proven_records(file)
+    held = proven_records(file)
+    tree, values = held.tree, held.to_compare(has_rows_now=bool(held.trip_key and book.chain.state.get(held.trip_key)))
     states = [(key, book.chain.state.get(key), book.chain.state.prove(key).encode()) for key in values]
     block = BlockRecord.decode(book.chain.entry(book.size - 1))
     return make_freshness_proof(tree.size, note or book.note(), block, states, book.read_tile)

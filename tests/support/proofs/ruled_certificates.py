@@ -5,7 +5,8 @@ from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
-from comity._api.documents.certificates.builder import certificate_of_archive, without_lists_of_others
+from comity._api.documents.certificates.builder import certificate_of_archive
+from comity._contracts.official_documents.write_offs import uses_key
 from comity._contracts.proofs.certificate import parse_certificate
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
@@ -27,6 +28,7 @@ from tests.support.harnesses.memory_post import (
     intact,
 )
 from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.standings import without_rows
 
 NEIGHBOUR = "kz/declarant/neighbour"
 
@@ -121,7 +123,7 @@ def certificates():
     movements["shared"], documents = shared_truck(post)
     with tempfile.TemporaryDirectory() as folder:
         post.book.export(archive := Path(folder) / "archive")
-        made = {name: certificate_of_archive(archive, POLICY, mrn) for name, mrn in movements.items()}
-    whole = parse_certificate(made["shared"])
-    own = [each for each in whole.states if each[0] != f"document/{documents[NEIGHBOUR]}"]
-    return made | {"shared": replace(whole, states=tuple(without_lists_of_others(whole.mrn, own))).encode()}
+        made = {name: certificate_of_archive(archive, POLICY, mrn, records=True) for name, mrn in movements.items()}
+    whole = parse_certificate(without_rows(made["shared"]))
+    hidden = (f"document/{documents[NEIGHBOUR]}", uses_key(whole.mrn))
+    return made | {"shared": replace(whole, states=tuple(s for s in whole.states if s[0] not in hidden)).encode()}

@@ -102,10 +102,11 @@ export function CoverageCard({ data, neededTitle = t("certificate.needed") }) {
   const rows = rowsOf(data);
   const isKnown = data.written_off !== null;
   return html`
-    <${Card} id="certificates" flush title=${t("contract.document")} count=${rows.length}
+    <${Card} id="certificates" flush title=${t("contract.document")} count=${data.is_partial ? undefined : rows.length}
       actions=${!data.complete && html`<${Badge} tone="danger">${t("certificate.incomplete")}<//>`}>
       <${Table} plain label=${t("contract.document")} columns=${columnsOf(rows, neededTitle)} rows=${rows} rowTone=${({ problem }) => problem && "danger"}
-        empty=${isKnown && html`<p class="card-section muted">${t("certificate.none")}</p>`} />
+        empty=${isKnown && html`<p class="card-section muted">${t(data.is_partial ? "certificate.hidden" : "certificate.none")}</p>`} />
+      ${data.is_partial && rows.length > 0 && html`<p class="card-section muted">${t("certificate.hidden")}</p>`}
       ${!isKnown && html`<p class="card-section muted">${t("certificate.write_offs_unknown")}</p>`}
     <//>
   `;

@@ -133,6 +133,8 @@ profiles.set("document", {
   headline({ tasks, record }) {
     const alert = tasks.find(({ events }) => events.includes("acknowledge"));
     if (alert) return t(alert.detail === "overdrawn" ? "certificate.overdrawn" : "certificate.not_in_force");
+    const late = tasks.find(({ code }) => code === "late_findings");
+    if (late) return t("certificate.late_findings", { number: late.about, trucks: late.detail });
     const awaited = record.notes?.find(({ pending }) => pending);
     if (awaited) return `${t("remark.note")}: ${t("remark.note.pending")}. ${t("field.settles")}: ${awaited.statement}`;
     return tasks.length ? t("certificate.awaits", { name: authorityName(record.authority) }) : "";

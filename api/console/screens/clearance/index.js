@@ -195,6 +195,8 @@ function headline(view) {
     return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");
   }
   if (event === "note" && differingImports(tasks).length) return t("imports.shared.differs");
+  const late = tasks.find(({ code }) => code === "late_findings");
+  if (event === "note" && late) return t("certificate.late_findings", { number: late.about, trucks: late.detail });
   if (event === "amend_import") return t("imports.conflict");
   if (event === "release_import") return pair(t("declaration.import"), stateName("import", "under_control"));
   if (event === "control_result")

@@ -262,8 +262,11 @@ async def get_movement_documents(mrn: MrnInPath, gateway: GatewayDep, caller: Mo
 
     carrier, found, taken = await evaluate(gateway, cover)
     shown = [each for each in found if await _may_see_documents(gateway, caller, each.ucr, carrier)]
-    taken = [each for each in taken if await _may_see_documents(gateway, caller, each.ucr, carrier)]
-    view = _documents_view(shown, taken, time_ms) | {"complete": not any(each.shortfalls for each in found)}
+    shown_taken = [each for each in taken if await _may_see_documents(gateway, caller, each.ucr, carrier)]
+    view = _documents_view(shown, shown_taken, time_ms) | {
+        "complete": not any(each.shortfalls for each in found),
+        "is_partial": len(shown) < len(found) or len(shown_taken) < len(taken),
+    }
     return json_response(view, 200, NO_STORE)
 
 

@@ -85,7 +85,6 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "authorities": authorities,
         "validators": validators,
         "programs": gateway._health.post.programs(),
-        "certificate_evidence": gateway.config.certificate_evidence,
         "protocol_effective": best.protocol_effective if best else 0,
         "protocols": [
             {

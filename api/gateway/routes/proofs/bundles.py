@@ -190,7 +190,7 @@ async def _files_of(
         with gateway.unreadable.skipping(movement_key(trip.mrn)):
             await check_sees_movement(gateway, caller, trip.mrn)  # the caller may have been replaced meanwhile
             async with gateway.work.documents.slot(caller):
-                certificate = await requested_certificate(gateway, caller, trip.mrn, declarations=True)
+                certificate = await requested_certificate(gateway, caller, trip.mrn)
                 if is_indexed:
                     trip.assessment = await assessment_of(gateway, certificate)
             yield f"{trip.mrn}{SUFFIX}", certificate

@@ -2,7 +2,7 @@
 
 Guarantees: the validators are asked for records only after the file's proofs lead to a tree of this gateway's own log.
 That is stronger than its signatures, so they are not checked. The answer has only the keys of records whose whole value
-the caller has shown, and the lists of that movement's documents. It has no value. Whether a file is refused depends
+the caller has shown, of their rows, and of that movement's own rows. It has no value. Whether a file is refused depends
 only on the file and on public hashes.
 
 ## Asking whether a file is current
@@ -10,8 +10,8 @@ only on the file and on public hashes.
 Whoever has a crossing certificate or a status proof can ask a gateway, without a key, whether its records have changed.
 So give such a file only to those who are allowed to learn of later changes.
 
-The gateway sees the file, which it does not keep, and the address that asks. It answers with the SHA-256 of each
-record's present value, and the hashes of neighbouring records that prove it.
+The gateway sees the file, which it does not keep, and the address that asks. It answers with the SHA-256 of the
+present value of each record or row that decides the file, and the hashes of neighbouring records that prove it.
 
 Somebody who asks often sees when a record changes again, and can test a guess of its whole new value, such as the same
 record in another state. This remains possible after their access to the record has ended.
@@ -22,8 +22,9 @@ record to appear. An operator who wants no such questions at all can block `/v1/
 
 from collections.abc import Callable, Iterable
 from functools import partial
+from typing import Annotated
 
-from fastapi import APIRouter, Request
+from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
 from comity._api.gateway.access.capacity import client_of
@@ -51,8 +52,8 @@ router = APIRouter(tags=["proofs"])
     summary="Proof of whether the records in a certificate or status proof have changed",
     description=(
         "Send a crossing certificate or a status proof of this ledger; the file takes the place of a token. You get "
-        "the SHA-256 of the present value of each record in it, proven under the newest final checkpoint, and a "
-        "consistency proof from the file's checkpoint. If a hash differs from that of the record in your file, the "
+        "the SHA-256 of the present value of each record or row that decides it, proven under the newest final "
+        "checkpoint, and a consistency proof from the file's checkpoint. If a hash differs from that in your file, the "
         "file is out of date. You get no record's content, and the file is not kept. A file without a record, such as "
         "a proof of absence, is refused. `comity verify --against` sends this request and verifies the answer."
     ),
@@ -82,7 +83,13 @@ router = APIRouter(tags=["proofs"])
         }
     },
 )
-async def prove_freshness(request: Request, gateway: GatewayDep) -> Response:
+async def prove_freshness(
+    request: Request,
+    gateway: GatewayDep,
+    standings: Annotated[
+        bool, Query(description="Whether to compare a certificate that has no standing rows by those of its trip.")
+    ] = False,
+) -> Response:
     address, slots = client_of(request.scope), gateway.work.open_freshness_requests
     # Each open request may hold a whole certificate in memory, so these have far fewer slots than other requests.
     if not slots.has_room(address, MAX_OPEN_FRESHNESS_REQUESTS, gateway.config.limits.address_share_percent):
@@ -90,11 +97,15 @@ async def prove_freshness(request: Request, gateway: GatewayDep) -> Response:
     slots.take(address)
     try:
         file = await read_body(request, MAX_CERTIFICATE_BYTES)
-        tree, values = await gateway.work.freshness.run(None, _presented, file)
+        held = await gateway.work.freshness.run(None, _presented, file)
+        tree, values = held.tree, held.values
         async with gateway.work.freshness.slot(None):
             is_known = 0 < tree.size <= gateway.pool.finality.size
             if not is_known or await _from_tiles(gateway, partial(root_from_tiles, tree.size)) != tree.root:
                 raise Problem("bad_request", "the file's tree is not part of the ledger that this gateway has")
+            if standings and held.trip_key:
+                _, [(_, trip_row, _)] = await _final_states(gateway, [held.trip_key])
+                values = held.to_compare(has_rows_now=trip_row is not None)
             proof, states = await _final_states(gateway, values)
             if proof.checkpoint.size < tree.size:
                 raise lagging_problem()

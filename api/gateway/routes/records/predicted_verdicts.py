@@ -1,20 +1,23 @@
 """Says what the verdicts of an export's trucks would be after a decision on its imports."""
 
 from collections.abc import Mapping, Sequence
+from types import SimpleNamespace
 from typing import Any
 
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.trip_filter import TripFilter, trip_page
-from comity._api.gateway.records.verdicts import TripVerdict
-from comity._api.gateway.routes.records.verdicts import verdicts_of
+from comity._api.gateway.records.verdicts import TripVerdict, verdict_json
+from comity._api.gateway.routes.remote_state import evaluate_on_snapshot
 from comity._contracts.declaration.freed_trucks import fitting_imports, freed_trucks
 from comity._contracts.declaration.objections import Freeing, freeing_key
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import REFUSED, decode_movement, movement_key
+from comity._contracts.kernel.working_set import StateView
 from comity._contracts.queries.trial import decides_on_imports
+from comity._contracts.verdict.movement import summarise_in_state
 from comity._ledger.cbor import encode
 from comity._ledger.statement import Statement
 
@@ -46,7 +49,13 @@ async def predicted_verdicts(
     trucks = [truck for truck in map(decode_movement, records.values()) if truck.state != REFUSED]
     judged = trucks[:TRUCKS_JUDGED]
     changed = {declaration_key(after.ucr): after.encode(), freeing_key(after.ucr): encode(tuple(freeing))}
-    verdicts = await verdicts_of(gateway, caller, judged, changed)
+
+    def judge(state: StateView) -> list[dict[str, Any]]:
+        # A trial derives no rows, so its records are projected.
+        afterwards = SimpleNamespace(get=lambda key: changed.get(key) or state.get(key))
+        return [verdict_json(summarise_in_state(truck, afterwards).remarks) for truck in judged]
+
+    verdicts = await evaluate_on_snapshot(gateway, judge)
     return {
         "verdicts": [
             {"mrn": truck.plan.mrn, "vehicle": truck.vehicle, "verdict": verdict}

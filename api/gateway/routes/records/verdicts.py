@@ -27,7 +27,7 @@ from comity._api.gateway.routes.common import (
     problems,
     validate_identifier,
 )
-from comity._api.gateway.routes.related_records import States, shown_records
+from comity._api.gateway.routes.related_records import shown_records
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import Movement, movement_key
 from comity._contracts.kernel.identifiers import parse_mrn
@@ -42,15 +42,10 @@ class TripVerdicts(Model):
     verdicts: dict[str, TripVerdict]
 
 
-async def verdicts_of(
-    gateway: Gateway, caller: Principal, movements: Sequence[Movement], assumed: States | None = None
-) -> list[dict[str, Any]]:
-    """Return the `TripVerdict` of each movement. The caller must be allowed to see them.
-
-    A trial passes the records that it has changed as `assumed`.
-    """
+async def verdicts_of(gateway: Gateway, caller: Principal, movements: Sequence[Movement]) -> list[dict[str, Any]]:
+    """Return the `TripVerdict` of each movement. The caller must be allowed to see them."""
     verdicts = []
-    for movement, states in zip(movements, await shown_records(gateway, caller, movements, assumed), strict=True):
+    for movement, states in zip(movements, await shown_records(gateway, caller, movements), strict=True):
         verdicts.append(verdict_in(movement, states))
         await asyncio.sleep(0)  # a page of a large lot must not delay other requests
     return verdicts

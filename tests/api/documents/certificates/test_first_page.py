@@ -61,7 +61,9 @@ def test_names_are_proven_and_those_of_officers_are_left_out():
 
 
 def test_a_firms_record_that_says_more_than_its_name_is_left_out():
-    key, raw, proof = parse_certificate(named_crossing()).states[-1]
+    key, raw, proof = max(
+        each for each in parse_certificate(named_crossing()).states if each[0].startswith("registry/")
+    )
     firm = decode_participant(raw)
     assert may_be_included((key, raw, proof))
     suspended = (replace(firm.keys[0], state="suspended"),)

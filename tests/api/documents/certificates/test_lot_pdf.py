@@ -39,18 +39,19 @@ async def test_a_truck_has_the_statements_of_the_imports_that_concern_it(lot, tm
     post, trucks = lot
     async with reader_of(post, tmp_path) as reader:
         for mrn, serials, verdict in zip(trucks, ((1, 3), (2, 3)), ("no", "not_yet"), strict=True):
-            certificate = parse_certificate(await reader.certificate(AGRO, mrn))
+            certificate = parse_certificate(await reader.certificate(AGRO, mrn, "?records=true"))
             numbers = {each.payload["number"] for _, each in certificate.statements if each.kind.endswith("_import")}
             assert numbers == set(map(number, serials))
             assert certificate.abridgement is None
             assert await reader.verdicts(mrn, (AGRO, STEPPE)) == [verdict] * 2
 
 
-@pytest.mark.parametrize("who", [AGRO, STEPPE])
-async def test_one_line_counts_the_other_imports(lot, tmp_path, who):
+async def test_one_line_counts_the_other_imports(lot, tmp_path):
     post, trucks = lot
     async with reader_of(post, tmp_path) as reader:
-        pdf = certificate_pdf(POLICY, await reader.certificate(who, trucks[0]), language="en", second="ru")
+        pdf = certificate_pdf(
+            POLICY, await reader.certificate(AGRO, trucks[0], "?records=true"), language="en", second="ru"
+        )
     pages = [" ".join(page.extract_text().split()) for page in PdfReader(BytesIO(pdf)).pages]
     assert len(pages) <= 6
     assert "Released: 98;" in " ".join(pages)

@@ -38,7 +38,9 @@ def compare(tmp_path):
 
 
 def test_a_later_change_is_named_and_stops_a_program_that_requires_a_current_file(compare):
-    assert "proved that nothing in it has changed" in compare("unchanged", "--require", "current", *ANY_AGE)
+    assert "proved that nothing that decides the verdict has changed" in compare(
+        "unchanged", "--require", "current", *ANY_AGE
+    )
     assert f"Changed since: movement {later_day().mrns['ruled']}" in compare("ruled")
     compare("ruled", "--require", "current", status=1)
     assert "lacks records" in compare("withdrawn, cut", "--require", "current", status=1)

@@ -133,7 +133,7 @@ def test_a_gateway_is_asked_as_the_named_participant_and_for_the_declarations_to
 ) -> None:
     asked: list[object] = []
 
-    def certificate(mrn: str, *, declarations: bool) -> bytes:
+    def certificate(mrn: str, *, declarations: bool, records: bool) -> bytes:
         asked.append((mrn, declarations))
         return book.certificate(mrn)
 

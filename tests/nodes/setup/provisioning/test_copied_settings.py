@@ -149,7 +149,7 @@ def test_every_key_is_copied_with_its_files_into_a_folder_that_can_be_moved(like
     assert {key for key in expected.keys() | copied.keys() if expected.get(key) != copied.get(key)} == OF_ONE_MACHINE
     config = load_gateway_config(path)
     assert (config.public_tls.certificate, config.metrics_port) == (config.tls.certificate, None)
-    assert all(words in made.output for words in ("[public_tls]", "listen.metrics", "https://", "off at g2"))
+    assert all(words in made.output for words in ("[public_tls]", "listen.metrics", "https://"))
 
 
 def test_a_configuration_that_a_program_has_changed_is_copied_as_changed(like, tmp_path):

@@ -70,7 +70,7 @@ class Audience:
             Listener(post, KZ),
             Listener(post, AGRO),
             Listener(post, STEPPE),
-            Listener(post, STEPPE, certificate_evidence=True),
+            Listener(post, SILK),
         ]
         send = post.send
 
@@ -150,18 +150,18 @@ async def test_a_firm_is_told_nothing_of_a_record_or_a_trip_that_it_may_not_see(
     post, certificate, ucr, mrns = lot_of_two()
     carrier, stranger = Listener(post, STEPPE), Listener(post, MILL)
     await carrier.read()
-    assert carrier.verdicts == dict.fromkeys(mrns, "not_shown")
+    assert carrier.verdicts == dict.fromkeys(mrns, "yes")
 
     post.do("document.present", AGRO, certificate, {"ucr": post.wheat(30)})
     post.do("declaration.name_carrier", AGRO, ucr, {"carrier": SILK, "reason": "forgotten"})
-    post.do("document.withdraw", PLANTS, certificate, REASON)
-    post.do("declaration.note", CN, ucr, {"kind": "laboratory", "result": "findings"})
+    post.do("document.note", CN, certificate, {"kind": "remark", "note": "seen"})
+    post.do("declaration.note", CN, ucr, {"kind": "remark", "note": "seen"})
 
     assert await carrier.read() == []
     assert await stranger.read() == []
 
 
-async def test_a_carrier_that_loses_a_declaration_hears_that_its_verdict_is_no_longer_shown():
+async def test_a_carrier_that_loses_a_declaration_keeps_its_verdict_and_hears_nothing():
     post = IndexedPost()
     ucr = post.declare(60)
     post.do("declaration.name_carrier", AGRO, ucr, {"carrier": STEPPE, "reason": "forgotten"})
@@ -171,7 +171,7 @@ async def test_a_carrier_that_loses_a_declaration_hears_that_its_verdict_is_no_l
 
     post.do("declaration.name_carrier", AGRO, ucr, {"carrier": SILK, "reason": "a typing error"})
 
-    assert news(await carrier.read()) == [(mrn, "not_shown")]
+    assert news(await carrier.read()) == []
 
 
 async def test_the_ordinary_steps_of_a_lot_do_not_repeat_its_earlier_trips():

@@ -17,7 +17,7 @@ from tests.support.harnesses.signed_chain import POLICY
 from tests.support.proofs.freshness import answer_of, fork, later_day
 from tests.support.waiting import PATIENCE_S, until
 
-PATH = "/v1/freshness-proofs"
+PATH = "/v1/freshness-proofs?standings=true"
 
 
 @pytest.fixture

@@ -53,7 +53,7 @@ def test_a_declaration_refers_to_an_earlier_one_and_to_the_certificate_of_anothe
 
 
 def test_every_contract_of_a_new_network_takes_notes(p):
-    assert all("note" in contract_of(name).schemas for name in default_versions())
+    assert all("note" in contract_of(name).schemas for name in default_versions().keys() - {"standing"})
     m = p.trip(p.declare(), "started")
     scan = {"mrn": m, "inspection": {"method": "scan", "result": "conforms"}}
     issued = {"number": "1", "partner": "cn-gacc", "valid_until": date_of(p.now_ms + DAY * 1000), **scan}

@@ -1,4 +1,4 @@
-"""Judges a truck by the imports of its export. `api/verify/imports.js` does the same.
+"""Projects an export's imports onto what they hold against its trucks. `api/verify/imports.js` does the same.
 
 ### Imports
 
@@ -21,7 +21,8 @@ more than 500 kg. For each cancelled import, the first matching row applies:
 The importing side gets its task once a truck has started. While a cancellation makes a truck's verdict "not yet", the
 connector takes none of its routine steps.
 
-If a refusal is lifted, each truck that it may have concerned gets a notice with the signer's name.
+If a refusal is lifted, each truck that it named gets a lasting notice. A certificate with whole records also names the
+signer, and gives that notice to the other trucks that the refusal may have concerned.
 
 The row *the same goods were released* is for a mistyped import that was cancelled and declared again, so that no
 officer need explain it. It applies only to an export with one truck that was never amended, and not after a
@@ -53,9 +54,9 @@ connector cancel it by themselves.
 These differences give a notice to the trucks that the import names, or to all if it names none:
 
 - The import has a two-digit tariff chapter that the export lacks. The chapters 98 and 99 fit any goods, on either side.
-- Its net mass, or that of all releases together, exceeds the export's gross mass by more than 10 % and more than
-  500 kg. For an export of 100 t, 110 t pass and 111 t do not. The margin is wide because a certificate does not prove
-  which tolerance was in force.
+- Its net mass exceeds the export's gross mass by more than 10 % and more than 500 kg. For an export of 100 t, 110 t
+  pass and 111 t do not. The margin is wide because a certificate does not prove which tolerance was in force. If only
+  all releases together exceed it, every truck gets the notice.
 
 If an import's figures differ in this way, the importing side gets a task once a truck has loaded the goods. It corrects
 them, or refuses the goods. If the figures are right, it instead adds a note of the kind `remark` to the export, and
@@ -74,7 +75,7 @@ export's import:
 | Import: declared, not released. | An import is in force, and none has released goods. |
 | Import: released, 10,000 kg of 30,000 kg net. | The net masses of the released goods, and of the export. |
 | Import: a release is recorded, without its mass. | No release states a mass. If some do, the line says "at least". |
-| Import: not shown. | The file lacks the export's record. |
+| Import: not shown. | The file lacks the export's display row and its record. |
 
 For an export with several trucks, the "Import" line describes them all together, and says so. If all their imports are
 cancelled, it says "nothing released so far", because more may follow. The line also says if this truck's goods are
@@ -82,57 +83,81 @@ refused, and if the figures differ. Programs find the same facts in the assessme
 """
 
 from collections.abc import Iterator
+from functools import lru_cache
 
 from comity._contracts.declaration import import_coverage as coverage
-from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
+from comity._contracts.declaration.additions import CANCELLED, DECLARED, MAX_IMPORTS_KEPT, RELEASED, UNDER_CONTROL
 from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.import_conflicts import import_conflicts
-from comity._contracts.declaration.procedure_marks import RELEASED_STATES, RELEASING, procedure_of
-from comity._contracts.declaration.record import Declaration
-from comity._contracts.verdict.remark import Remark
-from comity._contracts.verdict.remarks import not_shown
-from comity._contracts.verdict.table import classified
+from comity._contracts.declaration.procedure_marks import RELEASED_STATES, RELEASING, is_return, procedure_of
+from comity._contracts.declaration.record import NONE, Declaration
+from comity._contracts.standing.rows import ORDINARY, Fact, ImportLine
 
 
-def of_imports(record: Declaration, mrn: str | None) -> Iterator[Remark]:
-    """Yield the remarks on the imports that may concern a truck, or on all of them if `mrn` is None."""
-    if not record.all_imports:
+def import_facts(record: Declaration, *, is_for_one_truck: bool = True) -> Iterator[Fact]:
+    """Yield the facts of all imports, each with the trucks that it names. In a lot, one that names none is unclear."""
+    imports = record.all_imports
+    if not imports:
         return
-    for declared in record.all_imports:
-        if _may_concern(declared, mrn):
-            yield from _of_state(record, declared, mrn)
-    yield from of_figures(record, mrn)
+    # These are the same for every import, and some take a pass over all of them.
+    is_one_of_many = is_for_one_truck and is_lot(record)
+    has_import_in_force = any(each.state != CANCELLED for each in imports)
+    is_released_again = coverage.is_released_whole(record)
+    refuses_whole_load = coverage.whole_load_test(record)
+    for declared in imports:
+        topic, value, resolved = "import", declared.state, False
+        if declared.state in RELEASED_STATES and (procedure := procedure_of(declared)) not in RELEASING:
+            topic, value = "import_procedure", "whole_refusal" if refuses_whole_load(declared) else procedure
+        elif declared.movements is not None:
+            resolved = not declared.movements
+        elif is_released_again and declared.state == CANCELLED and not is_return(declared):
+            resolved = True
+        elif declared.state in (CANCELLED, UNDER_CONTROL):
+            may_be_lodged_again = declared.state == CANCELLED and has_import_in_force
+            topic = "unassigned_import" if is_one_of_many or may_be_lodged_again else topic
+        if (topic, value) not in ORDINARY:
+            yield Fact(topic, value, resolved, subject=declared.number, trucks=declared.movements or ())
+    yield from _of_figures(record)
     if coverage.may_lack_imports(record):
-        yield from not_shown("imports", record.ucr)
+        yield Fact("not_shown", "imports")
 
 
-def _may_concern(declared: ImportDeclaration, mrn: str | None) -> bool:
-    return mrn is None or not declared.movements or mrn in declared.movements
-
-
-def _of_state(record: Declaration, declared: ImportDeclaration, mrn: str | None) -> list[Remark]:
-    if declared.state in RELEASED_STATES and (procedure := procedure_of(declared)) not in RELEASING:
-        value = "whole_refusal" if coverage.refuses_whole_load(record, declared) else procedure
-        return classified("import_procedure", value, declared.number)
-    is_cancelled = declared.state == CANCELLED
-    if declared.movements is not None or declared.state not in (CANCELLED, UNDER_CONTROL):
-        return classified("import", declared.state, declared.number, resolved=declared.movements == ())
-    if is_cancelled and coverage.is_superseded(record, declared):
-        return classified("import", CANCELLED, declared.number, resolved=True)
-    is_one_of_many = mrn is not None and is_lot(record)
-    may_be_lodged_again = is_cancelled and any(each.state != CANCELLED for each in record.all_imports)
-    is_unclear = is_one_of_many or may_be_lodged_again
-    return classified("unassigned_import" if is_unclear else "import", declared.state, declared.number)
-
-
-def of_figures(record: Declaration, mrn: str | None) -> Iterator[Remark]:
-    """Yield how the figures of the imports that may concern a truck contradict the export."""
+def _of_figures(record: Declaration) -> Iterator[Fact]:
     exported_g = record.content.gross_mass_g
-    for kind, imports, seen in import_conflicts(record):
-        if not any(_may_concern(declared, mrn) for declared in imports):
-            continue
+    for kind, (declared, *_), seen in import_conflicts(record):
         if kind == "total":
-            yield from classified("import_total", "mass", record.ucr, expected=exported_g, seen=seen)
+            yield Fact("import_total", "mass", expected=exported_g, seen=seen)
         else:
             expected = exported_g if kind == "mass" else None
-            yield from classified("figures", kind, imports[0].number, expected=expected, seen=seen)
+            yield Fact("figures", kind, False, expected, seen, declared.number, declared.movements or ())
+
+
+def import_line(record: Declaration) -> ImportLine:
+    releases = coverage.releases_of(record)
+    exported_g = coverage.exported_masses_g(record)
+    if all(each.state == CANCELLED for each in record.all_imports):
+        state = CANCELLED if record.all_imports else NONE
+    else:
+        state = RELEASED if releases else DECLARED
+    return ImportLine(
+        state=state,
+        released_g=coverage.released_once_g(record, releases),
+        has_every_mass=all(map(_states_every_mass, {each.figures for each in releases})),
+        exported_g=None if exported_g is None else exported_g.total(),
+        is_lot=is_lot(record),
+    )
+
+
+@lru_cache(2 * MAX_IMPORTS_KEPT)
+def _states_every_mass(figures: bytes | None) -> bool:
+    items = coverage.imported_items(figures)
+    return bool(items) and all(item.mass_g for item in items)
+
+
+def disposals(record: Declaration) -> dict[str, bool]:
+    """Return whether each refused truck's goods are to be disposed of. An empty MRN stands for every truck."""
+    found = {"": True} if any(map(coverage.whole_load_test(record), record.all_imports)) else {}
+    for declared in record.all_imports:
+        for mrn in (declared.movements or ()) if declared.state == CANCELLED else ():
+            found[mrn] = found.get(mrn, False) or is_return(declared)
+    return found
