@@ -5,7 +5,6 @@
     config      reads the configuration of every program
     cli         the `comity` command
     demo        a complete corridor on one machine
-    docgen      generates the reference pages and the SDKs
     proto       the messages between validators
 
 `terminal`, `exit_status` and `shell_commands` decide how any command prints and exits.

@@ -1,4 +1,4 @@
-// Generated from the contracts (nodes/docgen/verify_tables.py): `make generate` writes this file.
+// Generated from the contracts (tests/tools/docgen/verify_tables.py): `make generate` writes this file.
 
 export const ROWS = {
   "- plan": [

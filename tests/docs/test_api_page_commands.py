@@ -7,8 +7,8 @@ import httpx
 import pytest
 
 from comity._api.gateway.routes.pages.api_description import ROLE_GROUPS, curl_line
-from comity._nodes.docgen.http_reference import operations
 from tests.support.manual.tutorial import terminals
+from tests.tools.docgen.http_reference import operations
 
 
 @pytest.mark.processes

@@ -18,12 +18,12 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from comity._ledger.keys.token import KeyUnavailable
 from comity._nodes.config import load_validator_config
-from comity._nodes.docgen.metrics_reference import registries
 from comity._nodes.validator import run
 from comity._nodes.validator.monitoring.health_server import HealthServer
 from tests.support.harnesses.validator_processes import make_network
 from tests.support.manual.documents import anchors
 from tests.support.waiting import PATIENCE_S, scaled
+from tests.tools.docgen.metrics_reference import registries
 
 ROOT = Path(__file__).resolve().parents[2]
 WATCH = ROOT / "docker" / "watch"

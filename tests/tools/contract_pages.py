@@ -9,8 +9,8 @@ from functools import partial
 
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.reference.json_schema import payload_schemas
-from comity._nodes.docgen.diagram import diagram
-from comity._nodes.docgen.pages import contract_text, diagram_name, earlier_text, outcomes_text, page_name, text
+from tests.tools.docgen.diagram import diagram
+from tests.tools.docgen.pages import contract_text, diagram_name, earlier_text, outcomes_text, page_name, text
 
 # "Writing a contract" builds the first version of the example, and shows its diagram.
 _CURRENT = {*newest_versions().items(), ("phytosanitary", 1)}

@@ -47,13 +47,13 @@ def _lane_message() -> dict[str, bytes]:
 
 
 def _command_reference() -> dict[str, bytes]:
-    from comity._nodes.docgen.commands import render
+    from tests.tools.docgen.commands import render
 
     return {"docs/reference/commands.md": render().encode()}
 
 
 def _metrics_reference() -> dict[str, bytes]:
-    from comity._nodes.docgen.metrics_reference import PAGE, text
+    from tests.tools.docgen.metrics_reference import PAGE, text
 
     return {PAGE: text().encode()}
 
@@ -75,8 +75,8 @@ def _formatted(name: str, code: str) -> bytes:
 
 def _python_statements() -> dict[str, bytes]:
     """The clients import these, so they come before all that imports the clients."""
-    from comity._nodes.docgen.sdk.blocking import blocking_module
-    from comity._nodes.docgen.sdk.python import payload_modules
+    from tests.tools.docgen.sdk.blocking import blocking_module
+    from tests.tools.docgen.sdk.python import payload_modules
 
     files = dict(zip(("api/client/sdk/payloads.py", "api/client/sdk/statements.py"), payload_modules(), strict=True))
     for name, source in (
@@ -89,8 +89,8 @@ def _python_statements() -> dict[str, bytes]:
 
 
 def _sdk_types() -> dict[str, bytes]:
-    from comity._nodes.docgen.http_reference import description
-    from comity._nodes.docgen.sdk import python, typescript
+    from tests.tools.docgen.http_reference import description
+    from tests.tools.docgen.sdk import python, typescript
 
     described, records = description(), "api/client/sdk/records.py"
     return {
@@ -101,14 +101,14 @@ def _sdk_types() -> dict[str, bytes]:
 
 
 def _http_reference() -> dict[str, bytes]:
-    from comity._nodes.docgen.http_reference import PAGE, text
+    from tests.tools.docgen.http_reference import PAGE, text
 
     return {PAGE: text().encode()}
 
 
 def _verify_page_tables() -> dict[str, bytes]:
     from comity._api.messages import javascript_module
-    from comity._nodes.docgen.verify_tables import replay_tables_json, tables_js
+    from tests.tools.docgen.verify_tables import replay_tables_json, tables_js
 
     return {
         "api/verify/tables.js": tables_js().encode(),
@@ -136,8 +136,8 @@ def _access_table() -> dict[str, bytes]:
     import asyncio
 
     from comity._api.runtime.logs import configure_logs
-    from comity._nodes.docgen.tables import fill
     from tests.support.access.table import NAME, PAGE, make_table, rendered
+    from tests.tools.docgen.tables import fill
 
     configure_logs("error")
     table = asyncio.run(make_table())

@@ -146,7 +146,7 @@ INTERNAL = """
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
     nodes.cli.declarations.import_run nodes.cli.declarations.inbound_recorder nodes.cli.files.attachments
     nodes.cli.files.documents nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
-    nodes.config.contexts nodes.demo.* nodes.docgen.* nodes.validator.execution.* nodes.validator.finality.*
+    nodes.config.contexts nodes.demo.* nodes.validator.execution.* nodes.validator.finality.*
     nodes.validator.indexes.*
     nodes.validator.intake.* nodes.validator.membership.* nodes.validator.monitoring.* nodes.validator.ordering.*
     nodes.validator.peer_messages nodes.validator.statesync.* nodes.validator.storage.* nodes.validator.transport.*

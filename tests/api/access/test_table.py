@@ -9,11 +9,11 @@ from starlette.routing import Route
 
 from comity._api.gateway.server.http import ALL_ROUTES
 from comity._contracts.kernel.machine import ROLES
-from comity._nodes.docgen.tables import fill
 from tests.support.access import outsiders, story
 from tests.support.access.questions import calls, questions, questions_of_outsiders, uncovered_handlers
 from tests.support.access.table import NAME, PAGE, PARTIES, TOGETHER, found_in, leave, make_table, rendered
 from tests.support.harnesses.both_gateways import both_gateways
+from tests.tools.docgen.tables import fill
 
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 _OPENERS = {"officer", "system"}

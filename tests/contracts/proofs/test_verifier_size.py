@@ -9,8 +9,8 @@ import pytest
 
 from comity._contracts.payloads import SCHEMAS
 from comity._contracts.proofs.crossing_history import is_certificate_kind, newest_schema
-from comity._nodes.docgen.verify_tables import replay_tables_json
 from tests.support.paths import ROOT
+from tests.tools.docgen.verify_tables import replay_tables_json
 from tests.tools.trusted_code import VERIFYING, is_within
 
 MAX_LINES = 33_000

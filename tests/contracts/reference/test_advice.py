@@ -6,9 +6,9 @@ import pytest
 
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.reference.advice import ADVICE, STATEMENT_OUTCOMES, advice_of, kinds_by_outcome
-from comity._nodes.docgen.pages import anchor, outcomes_text
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s
+from tests.tools.docgen.pages import anchor, outcomes_text
 
 ROOT = Path(__file__).parents[3]
 

@@ -7,8 +7,8 @@ import re
 import click
 
 from comity._nodes import cli
-from comity._nodes.docgen.commands import render
 from tests.support.commands import run_command
+from tests.tools.docgen.commands import render
 
 ROLES = ["Participant", "Auditor", "Operator", "Registrar", "Demo"]
 

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from comity._nodes.docgen.tables import fill
 from tests.support.access import outsiders
 from tests.support.access.running import (
     SOON_MS,
@@ -19,6 +18,7 @@ from tests.support.access.running import (
 from tests.support.access.story import AccessStory
 from tests.support.access.table import NAME, PAGE, leave, rendered, table_of
 from tests.support.harnesses.validator_processes import ValidatorClient, make_older_network, wait_ready
+from tests.tools.docgen.tables import fill
 
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from prometheus_client import generate_latest
 
-from comity._nodes.docgen.metrics_reference import registries, text
 from comity._nodes.validator.finality.extra_cosignatures import ExtraCosignatureHealth, ExtraCosignerStatus
 from comity._nodes.validator.metrics import Metrics
+from tests.tools.docgen.metrics_reference import registries, text
 
 DOCS = Path(__file__).parents[3] / "docs"
 # Part of a longer name in a sentence about several.

@@ -9,9 +9,9 @@ from openapi_spec_validator import OpenAPIV31SpecValidator
 
 from comity._api.gateway.routes.pages.api_description import ROLE_GROUPS, curl_line, description_for_viewer
 from comity._api.gateway.routes.pages.static import pages_of
-from comity._nodes.docgen.http_reference import operations
 from tests.support.gateway.schema import openapi
 from tests.support.harnesses.served_gateway import ServedGateway
+from tests.tools.docgen.http_reference import operations
 
 
 async def test_every_file_of_the_page_is_sandboxed_and_may_connect_to_nothing(running: ServedGateway) -> None:

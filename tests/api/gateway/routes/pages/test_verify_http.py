@@ -4,8 +4,8 @@ import re
 
 from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, pages
 from comity._api.protocol.problems import type_of
-from comity._nodes.docgen.verify_tables import tables_js
 from tests.support.harnesses.served_gateway import ServedGateway
+from tests.tools.docgen.verify_tables import tables_js
 
 
 async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(running: ServedGateway) -> None:

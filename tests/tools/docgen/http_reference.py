@@ -2,7 +2,7 @@
 
 `make generate` writes the page, and `python -m tests.tools.generated` checks it. Everything about an operation comes
 from the gateway's OpenAPI description: access, parameters, bodies, responses with an example, and problems.
-`tests/nodes/docgen/test_http_reference.py` compares the page with the routes.
+`tests/docs/docgen/test_http_reference.py` compares the page with the routes.
 """
 
 import asyncio

@@ -6,7 +6,7 @@ from collections import Counter
 import click
 
 from comity._nodes.cli import comity
-from comity._nodes.docgen.commands import render
+from tests.tools.docgen.commands import render
 
 
 def contexts(context):

@@ -2,11 +2,11 @@
 
 from pathlib import Path
 
-from comity._nodes.docgen.pages import text
+from tests.tools.docgen.pages import text
 
 
 def test_the_reference_in_docs_is_up_to_date() -> None:
     path = Path(__file__).parents[3] / "docs" / "reference/contracts.md"
     assert path.read_text(encoding="utf-8") == text(), (
-        "write it again: python -m comity._nodes.docgen.pages > docs/reference/contracts.md"
+        "write it again: python -m tests.tools.docgen.pages > docs/reference/contracts.md"
     )

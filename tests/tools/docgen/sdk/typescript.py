@@ -9,7 +9,7 @@ from comity._api.protocol.early import always_early
 from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.payloads import SCHEMAS
-from comity._nodes.docgen.sdk.shapes import NOUNS, Language, Shape, Shapes, events_of, pascal_case, record_shapes
+from tests.tools.docgen.sdk.shapes import NOUNS, Language, Shape, Shapes, events_of, pascal_case, record_shapes
 
 _TYPESCRIPT = Language(
     scalars={"string": "string", "integer": "number", "boolean": "boolean", "null": "null"},

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from comity._nodes.docgen.sdk.shapes import NOUNS, Language, Member, Shape, Shapes, events_of, record_shapes
+from tests.tools.docgen.sdk.shapes import NOUNS, Language, Member, Shape, Shapes, events_of, record_shapes
 
 _PYTHON = Language(
     scalars={"string": "str", "integer": "int", "boolean": "bool", "null": "None"},

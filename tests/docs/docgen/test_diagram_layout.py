@@ -5,7 +5,7 @@ from itertools import combinations, pairwise
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity._nodes.docgen.diagram_layout import LAYER_GAP, Box, Layout, lay_out
+from tests.tools.docgen.diagram_layout import LAYER_GAP, Box, Layout, lay_out
 
 Graph = tuple[list[Box], list[tuple[str, str]]]
 

@@ -2,7 +2,7 @@
 
 Everything on these pages is read from the contract definitions, so a new contract appears automatically.
 
-`python -m comity._nodes.docgen.pages` prints the first page, and with the argument `outcomes` the last; `make
+`python -m tests.tools.docgen.pages` prints the first page, and with the argument `outcomes` the last; `make
 generate` writes both. `make docs` builds the second with the site.
 """
 

@@ -8,7 +8,7 @@ import pytest
 
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.machine import ABSENT, Contract, Machine
-from comity._nodes.docgen.diagram import AMBER, SOFT, diagram
+from tests.tools.docgen.diagram import AMBER, SOFT, diagram
 
 SVG = "{http://www.w3.org/2000/svg}"
 MACHINES = [(contract, machine) for contract in CONTRACTS.values() for machine in contract.machines]

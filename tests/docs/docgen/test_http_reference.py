@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from comity._api.protocol.problems import PROBLEMS
-from comity._nodes.docgen.http_reference import PAGE, anchor, description, lines, operations, problem_codes
+from tests.tools.docgen.http_reference import PAGE, anchor, description, lines, operations, problem_codes
 
 DOCUMENT = description()
 OPERATIONS = list(operations(DOCUMENT))

@@ -15,7 +15,7 @@ from html import escape
 from itertools import pairwise
 
 from comity._contracts.kernel.machine import ABSENT, AllowedSender, Contract, Machine, Side, Transition
-from comity._nodes.docgen.diagram_layout import Box, Layout, lay_out
+from tests.tools.docgen.diagram_layout import Box, Layout, lay_out
 
 MARGIN = 28.0
 TITLE_HEIGHT = 58.0

@@ -75,7 +75,7 @@ from comity._contracts.verdict.movement import PLACES
 from comity._contracts.verdict.remark import Severity
 
 _HEAD = """\
-// Generated from the contracts (nodes/docgen/verify_tables.py): `make generate` writes this file.
+// Generated from the contracts (tests/tools/docgen/verify_tables.py): `make generate` writes this file.
 """
 
 
