@@ -32,7 +32,6 @@ from comity._api.gateway.citations.checker import CitationChecker
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.counts import StateCountCache
 from comity._api.gateway.enrolments import EnrolmentQueue
-from comity._api.gateway.expiry import ExpiryTime, file_expiries
 from comity._api.gateway.files.backup import pause_if_holds_are_lost
 from comity._api.gateway.files.copying import AttachmentCopier
 from comity._api.gateway.files.erasures import ErasureRequests
@@ -58,6 +57,7 @@ from comity._api.gateway.upstream.submission import IncomingStatement
 from comity._api.gateway.work_queues import WorkQueues
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem, problem_from_malformed
+from comity._api.runtime.expiry import ExpiryTime, file_expiries
 from comity._api.runtime.store_record import StoreRecord
 from comity._contracts.queries.attachment_references import document_references
 from comity._contracts.release_history import current_release

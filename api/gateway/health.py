@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 
 from comity._api.gateway.config import GatewayConfig
-from comity._api.gateway.expiry import ExpiryTime, expiry_observations, without_names
 from comity._api.gateway.files.signed_rows import HOLDS
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.holds.follower import NOT_CURRENT
@@ -19,6 +18,7 @@ from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
 from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged
 from comity._api.protocol.problems import Problem
+from comity._api.runtime.expiry import ExpiryTime, expiry_observations, without_names
 from comity._api.runtime.store_record import StoreRecord
 from comity._contracts.catalogue import CONTRACTS
 

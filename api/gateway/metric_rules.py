@@ -8,8 +8,8 @@ from typing import NamedTuple
 from prometheus_client.samples import Sample
 
 from comity._api.gateway.backup_times import BACKUPS
-from comity._api.gateway.expiry import ExpiryTime, expiry_observations
 from comity._api.protocol.conditions import Observation
+from comity._api.runtime.expiry import ExpiryTime, expiry_observations
 
 _HOUR_S, _DAY_S = 3600, 86_400
 _FREE_BYTES = "gateway_attachments_free_bytes"

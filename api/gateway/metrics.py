@@ -7,7 +7,6 @@ from contextlib import contextmanager, suppress
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, generate_latest
 
-from comity._api.gateway.expiry import ExpiryGauges, ExpiryTime
 from comity._api.gateway.files.copy_metrics import CopyMetrics
 from comity._api.gateway.files.storage.database_id import database_id
 from comity._api.gateway.files.storage.interfaces import BUCKET, DATABASE
@@ -17,6 +16,7 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.condition_metric import ConditionGauge
+from comity._api.runtime.expiry import ExpiryGauges, ExpiryTime
 from comity._api.runtime.logs import dropped_lines
 from comity._api.runtime.program_metrics import export_release
 

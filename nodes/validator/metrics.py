@@ -8,8 +8,8 @@ from typing import Protocol
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector, generate_latest
 
-from comity._api.gateway.expiry import ExpiryGauges, ExpiryTime
 from comity._api.runtime.condition_metric import ConditionGauge
+from comity._api.runtime.expiry import ExpiryGauges, ExpiryTime
 
 
 class _CosignerHealth(Protocol):

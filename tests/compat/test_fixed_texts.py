@@ -1,8 +1,8 @@
 """Some texts are stored, or pass between programs of different releases, without a code. They must not be reworded."""
 
 from comity._api.bridge.lane.shell.migration import _holder
-from comity._api.gateway.expiry import ExpiryTime, expiry_observations
 from comity._api.gateway.upstream.submit_results import lacks_old_entries, unconfirmed_reason
+from comity._api.runtime.expiry import ExpiryTime, expiry_observations
 from comity._nodes.validator.transport.fetching import PeerFailed
 
 

@@ -179,6 +179,8 @@ def unmarked(names: set[str]) -> list[str]:
 def main(arguments: list[str]) -> int:
     write = "--write" in arguments
     chosen = [generate for generate in GENERATORS if generate.__name__.lstrip("_") in arguments]
+    if unknown := set(arguments) - {"--write", *(generate.__name__.lstrip("_") for generate in chosen)}:
+        sys.exit(f"there is no generator {', '.join(sorted(unknown))}: see GENERATORS in tests/tools/generated.py")
     stale = []
     generated: set[str] = set()
     # Each is written before the next is made: the later ones run the protocol's code.

@@ -51,12 +51,12 @@ from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.leases import run_with_lease
 from comity._api.gateway.files.storage.threads import in_file_thread, in_storage_thread
 from comity._api.gateway.files.store import AttachmentDeleted, AttachmentStore, QuotaExceeded
-from comity._api.gateway.supervisor import keep_running
 from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.backoff import Backoff
+from comity._api.runtime.supervisor import keep_running
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import parse_statement

@@ -7,7 +7,7 @@ import grpc
 
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.expiry import certificate_expiries
+from comity._api.runtime.expiry import certificate_expiries
 from comity._api.runtime.renewal import RENEWAL_CHECK_S, RenewableCertificate
 
 

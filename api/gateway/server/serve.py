@@ -38,7 +38,6 @@ from comity._api.gateway.server.maintenance import (
 )
 from comity._api.gateway.server.preflight import watch_file_descriptors
 from comity._api.gateway.server.reflection import add_reflection
-from comity._api.gateway.supervisor import keep_running
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import gateway_pb2
 from comity._api.protocol.problems import Problem
@@ -48,6 +47,7 @@ from comity._api.runtime.listeners import add_grpc_ports, bind_listeners, close_
 from comity._api.runtime.renewal import RenewableCertificate, server_credentials
 from comity._api.runtime.stop_signals import stop_signals
 from comity._api.runtime.store_record import StoreRecord
+from comity._api.runtime.supervisor import keep_running
 from comity._api.runtime.tracing import tracer_of
 
 GRACE_S = 5.0

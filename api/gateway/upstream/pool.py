@@ -23,7 +23,6 @@ import structlog
 
 from comity._api.gateway.access.viewers import RECORDS_PER_QUERY
 from comity._api.gateway.config import ValidatorEndpoint
-from comity._api.gateway.supervisor import keep_running, task_is_cancelled
 from comity._api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, ValidatorChannel, channel_to
 from comity._api.gateway.upstream.finality import FinalityTracker
 from comity._api.gateway.upstream.proof_batcher import ProofBatcher
@@ -34,6 +33,7 @@ from comity._api.gateway.upstream.traces import StatementTraces
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.connection_errors import ReachabilityTracker, detail_of
+from comity._api.runtime.supervisor import keep_running, task_is_cancelled
 from comity._contracts.proofs.crossing_pass import parse_pass
 
 if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured

@@ -11,8 +11,8 @@ import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 
-from comity._api.gateway.upstream.submit_results import MAX_PROOFS
 from comity._api.proto import validator_pb2 as wire
+from comity._api.protocol.validator_service import MAX_PROOFS
 
 # Takes statement ids. Returns one reply for each, in order, or no replies at all.
 FetchProofs = Callable[[Sequence[bytes]], Awaitable[Sequence[wire.ProofReply]]]

@@ -4,6 +4,7 @@ from dataclasses import dataclass, replace
 
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem, problem_from_malformed, problem_from_rejection, problem_from_untrue
+from comity._api.protocol.validator_service import NOT_CONFIRMED, OLD_ENTRIES_MISSING
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,12 +51,6 @@ class Unavailable:
 type Answer = Accepted | Rejected | Refused | Unavailable
 
 DEFAULT_RETRY_AFTER_MS = 1_000
-# The prefix of a validator's error for an unconfirmed read. It distinguishes this from an unreachable validator.
-NOT_CONFIRMED = "read not confirmed: "
-# The prefix of its error for a read that needs old entries which it has not fetched yet.
-OLD_ENTRIES_MISSING = "not here yet: "
-# Per request to a validator: building each proof delays its heartbeats by a fifth of a millisecond.
-MAX_PROOFS = 32
 
 
 def answer_of(result: wire.Result) -> Answer:

@@ -18,11 +18,11 @@ from typing import Any
 import grpc.aio
 import structlog
 
-from comity._api.gateway.supervisor import task_is_cancelled
 from comity._api.gateway.upstream.channel import Backoff, Callback, InFlightStatement, ValidatorChannel
 from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Unavailable, answer_of
 from comity._api.gateway.upstream.traces import StatementTraces
 from comity._api.proto import validator_pb2 as wire
+from comity._api.runtime.supervisor import task_is_cancelled
 
 BATCH_MAX_STATEMENTS = 256
 BATCH_MAX_BYTES = 512 * 1024

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from cryptography import x509
 
-from comity._api.gateway.expiry import ExpiryTime
+from comity._api.runtime.expiry import ExpiryTime
 from comity._nodes.setup.doctor.findings import Finding, failed, ok, warning
 from comity._nodes.validator.transport.certificates import PeerAuthenticationFailed, PeerDirectory
 

@@ -10,8 +10,8 @@ from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.hashes import SHA256
 
-from comity._api.gateway.expiry import expiring_soon, file_expiries
 from comity._api.runtime.credentials import CredentialError, read_certificates
+from comity._api.runtime.expiry import expiring_soon, file_expiries
 from comity._ledger.paths import exists, is_file
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError

@@ -7,7 +7,7 @@ from typing import Any
 
 import grpc
 
-from comity._api.gateway.upstream.submit_results import OLD_ENTRIES_MISSING
+from comity._api.protocol.validator_service import OLD_ENTRIES_MISSING
 from comity._ledger.chain.gap import OldEntriesMissing
 
 _Handler = Callable[[Any, Any, Any], Awaitable[Any]]

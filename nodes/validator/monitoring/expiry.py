@@ -22,7 +22,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
 
-from comity._api.gateway.expiry import DAY_MS, WARNING_DAYS, ExpiryTime, certificate_expiries, expiring_soon
+from comity._api.runtime.expiry import DAY_MS, WARNING_DAYS, ExpiryTime, certificate_expiries, expiring_soon
 from comity._contracts.corridors.in_force import corridor_in_state
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.working_set import StateView, UnreadableRecord

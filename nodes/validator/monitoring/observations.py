@@ -8,8 +8,8 @@ from contextlib import suppress
 from datetime import timedelta
 from pathlib import Path
 
-from comity._api.gateway.expiry import expiry_observations
 from comity._api.protocol.conditions import CONTAINED_ERROR_SHOWN_S, Observation
+from comity._api.runtime.expiry import expiry_observations
 from comity._contracts.catalogue import CONTRACT_NAMES
 from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.parameters import parameter_value

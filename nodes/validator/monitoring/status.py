@@ -3,9 +3,9 @@
 from dataclasses import asdict
 from typing import Any
 
-from comity._api.gateway.expiry import warning, without_names
 from comity._api.proto import validator_pb2
 from comity._api.protocol.conditions import Condition, ConditionTracker
+from comity._api.runtime.expiry import warning, without_names
 from comity._api.runtime.logs import dropped_lines
 from comity._ledger.tlog.membership import Role
 from comity._nodes.validator.finality.extra_cosignatures import ExtraCosignatureHealth

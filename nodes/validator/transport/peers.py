@@ -24,12 +24,12 @@ from typing import Any
 import grpc
 import structlog
 
-from comity._api.gateway.supervisor import task_is_cancelled
 from comity._api.runtime.backoff import Backoff
 from comity._api.runtime.bounded_protobuf import add_bounded_service
 from comity._api.runtime.connection_errors import ReachabilityTracker, detail_of
 from comity._api.runtime.listeners import add_grpc_ports
 from comity._api.runtime.renewal import RENEWAL_CHECK_S, RenewableCertificate, server_credentials
+from comity._api.runtime.supervisor import task_is_cancelled
 from comity._nodes.config import PeerEntry, ValidatorConfig
 from comity._nodes.proto import peer_pb2, peer_pb2_grpc
 from comity._nodes.validator.machine.clock import Clock, SystemClock

@@ -9,9 +9,9 @@ import pytest
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.storage.interfaces import DATABASE, StorageUnavailable
 from comity._api.gateway.holds import answers, follower, store
-from comity._api.gateway.upstream.submit_results import OLD_ENTRIES_MISSING
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
+from comity._api.protocol.validator_service import OLD_ENTRIES_MISSING
 from comity._contracts.kernel.note_roles import lifting_note
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from tests.support.contracts.today import NEWEST_ESCORT

@@ -7,11 +7,11 @@ import pytest
 from prometheus_client import CollectorRegistry, Gauge, generate_latest
 
 from comity._api.gateway.config import WatchedProgram
-from comity._api.gateway.expiry import DAY_MS, ExpiryGauges, ExpiryTime
 from comity._api.gateway.metric_rules import RULES, MetricHistory, observe_metrics
 from comity._api.gateway.post_monitor import PostMonitor, _parse
 from comity._api.messages import LANGUAGES, catalogue
 from comity._api.protocol.conditions import CONDITION_TYPES
+from comity._api.runtime.expiry import DAY_MS, ExpiryGauges, ExpiryTime
 from comity._api.runtime.program_metrics import serving_metrics
 from comity._contracts.release_history import current_release
 from tests.support.paths import ROOT

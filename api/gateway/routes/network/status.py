@@ -9,7 +9,6 @@ from fastapi import APIRouter, Header
 from fastapi.responses import Response
 
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.expiry import ExpiryTime, expiring_soon
 from comity._api.gateway.health import redact_state
 from comity._api.gateway.holds.follower import NOT_CURRENT
 from comity._api.gateway.models.examples import EXAMPLE_STATUS
@@ -19,6 +18,7 @@ from comity._api.gateway.upstream.channel import HEALTH_MISSES_MAX
 from comity._api.proto import validator_pb2
 from comity._api.protocol.problems import Problem
 from comity._api.protocol.tokens import audience_of
+from comity._api.runtime.expiry import ExpiryTime, expiring_soon
 
 router = APIRouter(tags=["status"])
 

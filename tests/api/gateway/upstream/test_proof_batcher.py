@@ -8,8 +8,9 @@ import pytest
 
 from comity._api.gateway.upstream.pool import PROOFS_TIMEOUT_S, ValidatorPool
 from comity._api.gateway.upstream.proof_batcher import ProofBatcher
-from comity._api.gateway.upstream.submit_results import MAX_PROOFS, Accepted
+from comity._api.gateway.upstream.submit_results import Accepted
 from comity._api.proto import validator_pb2 as wire
+from comity._api.protocol.validator_service import MAX_PROOFS
 from comity._ledger.merkle import leaf_hash
 from tests.api.gateway.upstream.pool_support import submit
 from tests.support.clock import Clock

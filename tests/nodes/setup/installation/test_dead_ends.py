@@ -8,7 +8,7 @@ from unittest import mock
 import pytest
 
 from comity._api.client.http import ProblemError
-from comity._api.gateway.expiry import DAY_MS, certificate_expiries
+from comity._api.runtime.expiry import DAY_MS, certificate_expiries
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._nodes.config.installation import load_installation
 from comity._nodes.setup.installation.enrolments import LedgerView

@@ -10,7 +10,7 @@ from typing import Any, cast
 import pytest
 from prometheus_client import CollectorRegistry, generate_latest
 
-from comity._api.gateway.expiry import (
+from comity._api.runtime.expiry import (
     DAY_MS,
     ExpiryGauges,
     ExpiryTime,

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from comity._api.gateway.expiry import DAY_MS, ExpiryTime
+from comity._api.runtime.expiry import DAY_MS, ExpiryTime
 from comity._nodes.config import load_validator_config
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.lifecycle import Validator
