@@ -19,6 +19,8 @@ from comity._ledger.keys.loader import KeyLocation
 
 LONGEST_BATCH_S = 3600
 
+VDA5050 = "VDA 5050"
+
 
 @dataclass(frozen=True, slots=True)
 class LedgerConfig:

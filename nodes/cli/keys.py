@@ -15,6 +15,7 @@ from typing import Any
 
 import click
 
+from comity._api.runtime.input_files import read_small_file
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, name_of
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, write_new_file
 from comity._ledger.errors import LedgerError
@@ -27,7 +28,7 @@ from comity._ledger.paths import exists
 from comity._ledger.tlog.checkpoint import log_verifier
 from comity._ledger.tlog.note import format_vkey, parse_vkey
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.cli.payload_files import is_cbor
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 

@@ -4,7 +4,6 @@ Nothing here uses a network. The light install is enough.
 """
 
 import datetime
-import stat
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -14,16 +13,14 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
+from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._ledger.paths import is_dir
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.terminal import unfiltered
 
 if TYPE_CHECKING:
     from comity._ledger.tlog.checkpoint import Checkpoint
-    from comity._ledger.tlog.entry import Genesis
 
-# Input files are untrusted, so at most this much is read of one that should be small.
-MAX_SMALL_FILE_BYTES = 4 * 1024 * 1024
 PROGRESS_S = 2.0
 # The failures that an outdated policy file can cause.
 MISSING_SIGNER_CODES = ("quorum_not_met", "log_signature_missing")
@@ -56,20 +53,6 @@ class _Date(click.ParamType[datetime.datetime]):
 
 DAY = _Date("day", "%Y-%m-%d", "2026-11-22")
 MONTH = _Date("month", "%Y-%m", "2026-11")
-
-
-def read_small_file(path: Path, most_bytes: int = MAX_SMALL_FILE_BYTES) -> bytes:
-    """Read a file of at most `most_bytes`. Exit with an error if it is larger or cannot be read."""
-    try:
-        if not stat.S_ISREG(path.stat().st_mode):  # reading a pipe could block forever
-            stop(f"{path}: is not a regular file", EXIT_UNAVAILABLE)
-        with path.open("rb") as file:
-            data = file.read(most_bytes + 1)
-    except OSError as error:
-        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
-    if len(data) > most_bytes:
-        stop(f"{path}: too large: expected at most {most_bytes} bytes", EXIT_USAGE)
-    return data
 
 
 def read_scanned(path: Path) -> bytes:
@@ -106,30 +89,6 @@ def likely_time_unit(at_ms: int) -> str:
         if SECONDS_OF_THIS_CENTURY[0] * in_a_second <= at_ms < SECONDS_OF_THIS_CENTURY[1] * in_a_second:
             return unit
     return ""
-
-
-def read_policy(path: Path) -> bytes:
-    """Read and validate a policy or trust file. An invalid one is a usage error, since nothing can be verified."""
-    from comity._ledger.errors import Malformed
-    from comity._ledger.tlog.policy import parse_policy
-
-    data = read_small_file(path)
-    try:
-        parse_policy(data)
-    except Malformed as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
-    return data
-
-
-def read_genesis(path: Path) -> Genesis:
-    """Read a genesis record. An invalid one is a usage error."""
-    from comity._ledger.errors import LedgerError
-    from comity._ledger.tlog.entry import Genesis
-
-    try:
-        return Genesis.decode(read_small_file(path))
-    except LedgerError as error:
-        stop(f"{path}: is not a genesis record: {error}", EXIT_USAGE)
 
 
 def read_archive(

@@ -11,6 +11,7 @@ import click
 
 from comity._api.client.planning import corridor_in_force
 from comity._api.protocol.conditions import OUTAGES, Condition
+from comity._api.runtime.input_files import read_policy
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -38,7 +39,7 @@ from comity._nodes.cli.enrol_request import requested_key
 from comity._nodes.cli.gateway_errors import is_proxy_error
 from comity._nodes.cli.keys import private_key, read_public_key, write_all_or_none, write_new
 from comity._nodes.cli.ledger import ledger_option
-from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, read_policy, stop
+from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, stop
 from comity._nodes.cli.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_all, send_one
 from comity._nodes.cli.text import printable_line

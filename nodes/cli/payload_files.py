@@ -4,10 +4,11 @@ from pathlib import Path
 from typing import Any
 
 from comity._api.protocol.payload_json import payload_from_json
+from comity._api.runtime.input_files import read_small_file
 from comity._ledger import cbor
 from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.json_text import JsonText, parse_json_text
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_USAGE
 
 

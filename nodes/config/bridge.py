@@ -50,7 +50,7 @@ from pathlib import Path
 from typing import Any
 from zoneinfo import ZoneInfo
 
-from comity._api.bridge.config import FleetConfig, LedgerConfig
+from comity._api.bridge.config import VDA5050, FleetConfig, LedgerConfig
 from comity._api.bridge.drivers import jt808, seals, trackers, vda5050
 from comity._api.bridge.drivers.datum import GCJ_02, WGS_84, gcj02_to_wgs84
 from comity._api.bridge.drivers.local_map import LocalMap, ReferencePoint, ReferencePointError
@@ -71,7 +71,7 @@ from comity._nodes.config.url import read_gateways
 
 MAX_TRUCKS = 5000
 MAX_METRES = 1e7
-VDA5050, JT808 = "VDA 5050", "JT/T 808"
+JT808 = "JT/T 808"
 _DEVICE_KEYS = {VDA5050: "vda5050", JT808: "jt808", MESSAGES: "device", TRACCAR: "traccar"}
 DEFAULT_INTERFACE = "uagv"
 # The topics of versions 2.x and 3.0 begin with these names.

@@ -12,6 +12,7 @@ from urllib.parse import quote
 
 from structlog.testing import capture_logs
 
+from comity._api.bridge import lane_alarms
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.exchange import ClientError, Unreachable
@@ -177,7 +178,7 @@ class Site:
             clock = SimpleNamespace(sleep=lambda _: self.wait(1), time=self._now_s, time_ns=self._now_ns)
             for module in (alarms, outage, sessions):
                 stack.enter_context(mock.patch.object(module, "open_session", return_value=nullcontext(session)))
-            stack.enter_context(mock.patch.object(alarms, "time", clock))
+            stack.enter_context(mock.patch.object(lane_alarms, "time", clock))
             stack.enter_context(mock.patch.object(Session, "sign", self._sign))
             return run_command(*words, **options)
 

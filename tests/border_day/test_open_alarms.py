@@ -7,6 +7,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from comity._api.bridge import lane_alarms
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._nodes.cli.bridges import alarms
@@ -199,8 +200,8 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
 
     with local_gateway() as post, post.client() as client:
         monkeypatch.setattr(alarms, "open_session", lambda *_, **__: nullcontext(SimpleNamespace(client=client)))
-        monkeypatch.setattr(alarms, "time", SimpleNamespace(sleep=let_lane_answer))
-        monkeypatch.setattr(alarms, "_CONFIRMATION_S", 1)
+        monkeypatch.setattr(lane_alarms, "time", SimpleNamespace(sleep=let_lane_answer))
+        monkeypatch.setattr(lane_alarms, "_CONFIRMATION_S", 1)
         earlier = post.border.trip(post.border.declare(), "discharged", vehicle=PLATE)
         mrn = post.border.trip(post.border.declare(), "at_border", vehicle=PLATE)
         status = status_of(mrn) | {"trucks": []}

@@ -11,9 +11,9 @@ import httpx
 import pytest
 
 from comity._api.bridge.config import LaneConfig
+from comity._api.bridge.lane_runner import run_lane
 from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
-from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c

@@ -77,7 +77,6 @@ from comity._api.gateway.upstream.recalls import find_recall
 from comity._api.gateway.upstream.submission import Submit
 from comity._api.gateway.upstream.submit_results import (
     DEFAULT_RETRY_AFTER_MS,
-    OLD_ENTRIES_MISSING,
     Accepted,
     Answer,
     Unavailable,
@@ -86,6 +85,7 @@ from comity._api.gateway.upstream.submit_results import (
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.lanes import CUSTOMS_HOLD, alarm_hold_id, reason_in
 from comity._api.protocol.problems import Problem
+from comity._api.protocol.validator_service import OLD_ENTRIES_MISSING
 from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.payloads.events import MAX_RULED_MOVEMENTS

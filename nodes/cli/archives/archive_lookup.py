@@ -15,13 +15,14 @@ from comity._api.gateway.access.viewers import Principal, Viewers
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
 from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.protocol.problems import Problem
+from comity._api.runtime.input_files import read_policy
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.queries.archive_index.set_aside import SEARCH_TERMS
 from comity._contracts.queries.reliance import END_OF_TIME_MS, merge_crossings
 from comity._contracts.views import declaration_view
 from comity._nodes.cli.archives.index import IndexedArchive
-from comity._nodes.cli.offline import read_policy, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_USAGE
 
 _READER = Principal("", "", frozenset(), sees_all=True, kid=b"")

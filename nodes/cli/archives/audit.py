@@ -15,19 +15,13 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
+from comity._api.runtime.input_files import read_genesis, read_policy, read_small_file
 from comity._ledger.paths import exists, is_dir, is_file
 from comity._ledger.safe_text import escape_controls
 from comity._nodes.cli.archives.audit_files import write_annex, write_audited_tables, write_evidence, write_file
 from comity._nodes.cli.archives.coverage import Coverage, partial_option
 from comity._nodes.cli.archives.periods import PLACE, Span, prepare_join, prepare_period, states_of
-from comity._nodes.cli.offline import (
-    genesis_option,
-    progress_bar,
-    read_genesis,
-    read_policy,
-    read_small_file,
-    stop,
-)
+from comity._nodes.cli.offline import genesis_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

@@ -11,12 +11,13 @@ from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
 
+from comity._api.runtime.input_files import read_policy
 from comity._ledger.archive.entries import read_checkpoint
 from comity._ledger.errors import LedgerError
 from comity._ledger.merkle import Frontier, leaf_hash
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.cli.offline import read_archive, read_policy
+from comity._nodes.cli.offline import read_archive
 
 
 @dataclass(frozen=True, slots=True)

@@ -31,6 +31,7 @@ from pathlib import Path
 
 import click
 
+from comity._api.runtime.input_files import read_policy
 from comity._contracts.queries.archive_index.index import CONTENT_VERSION, ArchiveIndex
 from comity._ledger.archive.checked_store import CheckedStore, StoreBusy, StoreDamaged
 from comity._ledger.archive.proofs import ArchiveFolder
@@ -41,7 +42,7 @@ from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
 from comity._nodes.cli.archives.last_read import LastRead, last_read_path, load_last_read, save_last_read
 from comity._nodes.cli.archives.later_release import exit_on_later_format
-from comity._nodes.cli.offline import progress_bar, read_policy, stop
+from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _SECRET_BYTES = 32

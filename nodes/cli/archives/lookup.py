@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 import click
 
+from comity._api.runtime.input_files import read_small_file
 from comity._contracts.equipment.subjects import plain_subject
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -24,7 +25,7 @@ from comity._nodes.cli.archives.figure_options import index_options
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.keys import write_new
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_csv, reliance_lines
 from comity._nodes.cli.subjects import is_in_final_state
 from comity._nodes.cli.text import printable_line

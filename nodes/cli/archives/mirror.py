@@ -26,6 +26,7 @@ from typing import TYPE_CHECKING, NoReturn
 import click
 
 from comity._api.runtime.backoff import Backoff
+from comity._api.runtime.input_files import read_policy
 from comity._ledger.archive.recheck import RECHECK_BUNDLES, next_slice
 from comity._ledger.atomic_files import replace_file
 from comity._ledger.errors import LedgerError, Misuse, Untrue
@@ -41,7 +42,6 @@ from comity._nodes.cli.offline import (
     genesis_option,
     policy_option,
     progress_bar,
-    read_policy,
     stale_policy_hint,
     stop,
 )

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.input_files import read_policy
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_dir
@@ -15,7 +16,7 @@ from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.periods import PLACE, Span, exit_on_error, size_at, states_of
 from comity._nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import policy_option, progress_bar, read_policy, stop
+from comity._nodes.cli.offline import policy_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

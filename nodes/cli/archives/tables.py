@@ -13,6 +13,7 @@ import click
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.kinds import ENVELOPE, GOODS
+from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.rare_collections import rare_collections
 from comity._api.tables.builder import update_tables
 from comity._api.tables.contents import FileSource, GivenFiles, complete_contents
@@ -29,7 +30,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.later_release import exit_on_later_format
-from comity._nodes.cli.offline import follow_membership, progress_bar, read_policy, read_small_file, stop
+from comity._nodes.cli.offline import follow_membership, progress_bar, stop
 from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from comity._api.runtime.input_files import read_policy
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.contexts.defaults import from_environment
 from comity._nodes.cli.contexts.names import VARIABLES
@@ -13,7 +14,7 @@ from comity._nodes.cli.contexts.option import complete_name
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
-from comity._nodes.cli.offline import canonical_identifier, read_policy, stop
+from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.text import table
 from comity._nodes.config.contexts import NAME_VARIABLE, Context, ContextFolder
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE

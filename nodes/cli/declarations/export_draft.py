@@ -17,12 +17,13 @@ from comity._api.documents.formats.exporting import export_draft, present_conten
 from comity._api.documents.formats.interface import WriteOptions
 from comity._api.documents.formats.lodging import differences
 from comity._api.documents.history import History
+from comity._api.runtime.input_files import read_small_file
 from comity._contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HASH
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.proof_check import check_proof
 from comity._nodes.cli.keys import write_new
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

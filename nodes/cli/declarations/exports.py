@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.documents.formats.registry import formats
+from comity._api.runtime.input_files import read_policy
 from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -23,15 +24,7 @@ from comity._nodes.cli.archives.coverage import partial_option
 from comity._nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.keys import read_pem, write_new
-from comity._nodes.cli.offline import (
-    DAY,
-    canonical_identifier,
-    follow_membership,
-    genesis_option,
-    progress_bar,
-    read_policy,
-    stop,
-)
+from comity._nodes.cli.offline import DAY, canonical_identifier, follow_membership, genesis_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

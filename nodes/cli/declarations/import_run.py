@@ -29,6 +29,7 @@ from comity._api.documents.formats.preparing import WCO, PreparedDraft, prepare
 from comity._api.documents.formats.wco.importer import AMEND, LODGE, as_json, unused_file_problems
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import message_json
+from comity._api.runtime.input_files import read_small_file
 from comity._contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity._contracts.declaration.newest import SEALED_GROUPS
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
@@ -42,7 +43,7 @@ from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.declarations.import_json import json_bytes
 from comity._nodes.cli.declarations.import_network import Gateway
 from comity._nodes.cli.keys import private_key
-from comity._nodes.cli.offline import STATEMENT_SUFFIX, read_small_file, stop
+from comity._nodes.cli.offline import STATEMENT_SUFFIX, stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 PAYLOAD_SUFFIX = ".payload.json"

@@ -11,6 +11,7 @@ from typing import Any
 import click
 
 from comity._api.documents.formats.tabular.saved import as_toml
+from comity._api.runtime.input_files import read_small_file
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
 from comity._ledger.keys.token_uri import SCHEME
 from comity._ledger.parsing.text import UnparsableInput
@@ -20,7 +21,7 @@ from comity._nodes.cli.contexts.defaults import from_environment, resolve
 from comity._nodes.cli.contexts.names import NAMED, VARIABLES
 from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.ledger import held_ledger, hold_ledger
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.config.contexts import FOLDER_VARIABLE, NAME_VARIABLE, ContextFolder, is_saved
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 

@@ -23,6 +23,7 @@ from comity._api.documents.formats.tabular.pairing import packing_lists
 from comity._api.documents.formats.ucr import secret_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.required_versions import refusal_text
+from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.rare_collections import rare_collections
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity._ledger.keys.loader import KeyLocation
@@ -40,7 +41,7 @@ from comity._nodes.cli.declarations.import_run import ALREADY_LODGED, ImportJob,
 from comity._nodes.cli.files.envelope import keys_to_seal_to
 from comity._nodes.cli.keys import KEY, private_key, write_all_or_none
 from comity._nodes.cli.ledger import ledger_option
-from comity._nodes.cli.offline import progress_bar, read_policy, read_small_file, stop
+from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 MAX_DOCUMENT_FILE_BYTES = 256 * 1024 * 1024

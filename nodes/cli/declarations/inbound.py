@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from comity._api.documents.inbound.figures import has_values
+from comity._api.runtime.input_files import read_policy
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._ledger.keys.loader import KeyLocation
@@ -20,7 +21,7 @@ from comity._nodes.cli.declarations.inbound_recorder import Recorder, exit_statu
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
-from comity._nodes.cli.offline import read_policy, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_USAGE
 
 

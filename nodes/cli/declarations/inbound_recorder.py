@@ -42,6 +42,7 @@ from comity._api.documents.inbound.procedure import (
     undecided,
 )
 from comity._api.documents.inbound.versions import named_versions
+from comity._api.runtime.input_files import read_small_file
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.newest import MAX_MOVEMENTS_NAMED
 from comity._contracts.declaration.procedure_marks import REFUSAL
@@ -62,7 +63,7 @@ from comity._nodes.cli.declarations.inbound_questions import (
     procedure_questions,
     refused_among,
 )
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._ledger.errors import LedgerError
@@ -19,7 +20,7 @@ from comity._nodes.cli.corridor import corridor_option
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.ledger import command_parameter
-from comity._nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
+from comity._nodes.cli.offline import canonical_identifier, progress_bar, stop
 from comity._nodes.cli.proofs import printing
 from comity._nodes.cli.proofs.contents_options import contents_options
 from comity._nodes.cli.text import printable_line

@@ -7,11 +7,12 @@ from pathlib import Path
 
 import click
 
+from comity._api.runtime.input_files import read_policy
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import canonical_identifier, policy_option, read_policy, read_scanned, stop
+from comity._nodes.cli.offline import canonical_identifier, policy_option, read_scanned, stop
 from comity._nodes.cli.proofs.verify import report
 from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Quantity, time_ms

@@ -5,7 +5,8 @@ from pathlib import Path
 
 import click
 
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._api.runtime.input_files import read_small_file
+from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
 disclosure_option = click.option(

@@ -10,12 +10,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.input_files import read_genesis, read_small_file
 from comity._ledger.atomic_files import replace_file, write_new_file
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.paths import is_dir
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import majority_option, read_genesis, read_small_file, stop
+from comity._nodes.cli.offline import majority_option, stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command

@@ -33,6 +33,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.client.planning import corridor_in_force
+from comity._api.runtime.input_files import read_genesis, read_policy, read_small_file
 from comity._ledger.binding import is_bound_elsewhere
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
@@ -50,7 +51,7 @@ from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key, read_public_key, write_new
 from comity._nodes.cli.ledger import held_ledger, ledger_option
-from comity._nodes.cli.offline import read_genesis, read_policy, read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.cli.registrar.document_proposals import define_document, require_documents
 from comity._nodes.cli.registrar.early_activation import refuse_early_activation, without_release_option
 from comity._nodes.cli.registrar.handover import announce_handover

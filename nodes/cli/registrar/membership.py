@@ -29,6 +29,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 import click
 from click.core import ParameterSource
 
+from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.proxies import is_loopback
 from comity._ledger.atomic_files import replace_file, write_new_file
 from comity._ledger.errors import LedgerError, Malformed, Untrue
@@ -56,7 +57,7 @@ from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.following import authority_of, present_trust
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
-from comity._nodes.cli.offline import majority_option, read_policy, read_small_file
+from comity._nodes.cli.offline import majority_option
 from comity._nodes.cli.registrar.handover import check_signers, handover_steps, pending_lines
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE

@@ -8,13 +8,14 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
+from comity._api.runtime.input_files import read_small_file
 from comity._ledger import cbor
 from comity._ledger.algorithms import EDDSA
 from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.text import UnparsableInput, decode_pem, decode_text
 from comity._nodes.cli.corridor import warn_of_corridor
 from comity._nodes.cli.keys import read_public_key
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import stop
 from comity._nodes.cli.payload_files import json_payload
 from comity._nodes.exit_status import EXIT_USAGE
 

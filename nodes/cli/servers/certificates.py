@@ -92,7 +92,7 @@ def certificate_node(directory: Path, name: str, ca_directory: Path, addresses: 
 
     Replace both files in the node's folder. The node uses them within seconds, unless they are from a new CA.
     """
-    from comity._nodes.cli.offline import read_small_file
+    from comity._api.runtime.input_files import read_small_file
     from comity._nodes.config import ConfigError
     from comity._nodes.setup.provisioning.additional_gateway import check_host
     from comity._nodes.setup.provisioning.rehearsal_network import check_node_name

@@ -506,8 +506,8 @@ def network_agree(
 
 def _read_exchanged_files(files: tuple[Path, ...]) -> tuple[NetworkTerms, list[AuthorityPart]]:
     """Parse the exchanged files into terms and parts, telling them apart by their first line."""
+    from comity._api.runtime.input_files import read_small_file
     from comity._ledger.errors import Malformed, Untrue
-    from comity._nodes.cli.offline import read_small_file
     from comity._nodes.setup.provisioning.founding_documents import TERMS_HEADER, parse_part, parse_terms
 
     terms, parts = list[Any](), []

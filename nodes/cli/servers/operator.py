@@ -84,9 +84,9 @@ def validator_init(
 
     Give its file `member` to `comity membership propose --add`. You can start the validator before that change.
     """
+    from comity._api.runtime.input_files import read_small_file
     from comity._ledger.errors import LedgerError
     from comity._ledger.tlog.trust import signed_changes_of
-    from comity._nodes.cli.offline import read_small_file
     from comity._nodes.config import ConfigError, load_validator_config, parse_address
     from comity._nodes.setup.provisioning.new_validator import ValidatorAddresses, known_notes, make_new_validator
     from comity._nodes.setup.provisioning.rehearsal_network import free_ports, generate_software_key
@@ -191,9 +191,9 @@ def validator_further_key(config: Path, alg: str, lines: Path | None, pkcs12: Pa
 
 def _further_key(kind: type[SubtreeCosigner], pkcs12: Path | None) -> SubtreeCosigner:
     """Generate a key or read it from a PKCS #12 file, and print any warning as one line."""
+    from comity._api.runtime.input_files import read_small_file
     from comity._ledger.errors import LedgerError
     from comity._ledger.keys.pkcs12 import MAX_PKCS12_BYTES, private_key_pem
-    from comity._nodes.cli.offline import read_small_file
 
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always", RuntimeWarning)

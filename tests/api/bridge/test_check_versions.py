@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
+from comity._api.bridge.checks import check_ledger
 from comity._api.bridge.config import LedgerConfig
 from comity._api.protocol.required_versions import required_versions
 from comity._ledger.cbor import encode
-from comity._nodes.cli.bridges.check import check_ledger
 from tests.support.gateway.fake_validator import ORIGIN
 
 

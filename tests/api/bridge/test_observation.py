@@ -8,7 +8,7 @@ import pytest
 from comity._api.bridge.observation.playback import Playback
 from comity._api.bridge.observation.recording import CLOCK, HEADER, DeviceEvent, Recorder, read_recording
 from comity._api.bridge.observation.recording import SCALE as SCALE_NAME
-from comity._nodes.cli.bridges.observation import _without_secrets
+from comity._api.bridge.observation.runner import _without_secrets
 from tests.api.bridge.equipment_support import (
     HEAD,
     HEARTBEAT,

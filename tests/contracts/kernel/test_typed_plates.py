@@ -3,9 +3,9 @@
 import click
 import pytest
 
+from comity._api.bridge.lane_stops import parse_name
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
-from comity._nodes.cli.bridges.outage import _identifier
 from tests.support.contracts.plates import DOUBTS, SPELLINGS
 
 
@@ -21,6 +21,6 @@ def test_no_other_country_is_guessed(text):
 
 
 def test_an_outage_command_does_not_take_a_mistyped_container_for_a_fleet_number():
-    assert _identifier("bkt-0003") == "fleet/BKT-0003"
+    assert parse_name("bkt-0003") == "fleet/BKT-0003"
     with pytest.raises(click.UsageError):
-        _identifier("CSQU-3054384")
+        parse_name("CSQU-3054384")

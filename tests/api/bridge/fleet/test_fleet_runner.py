@@ -16,9 +16,10 @@ from typing import Any
 import pytest
 
 from comity._api.bridge.fleet.inbox import Inbox, ProcessedMessage
+from comity._api.bridge.fleet.service import INBOX, reserve_low_descriptors
 from comity._contracts.escort.telemetry import check_batch, parse_telemetry
 from comity._ledger.statement import parse_statement
-from comity._nodes.cli.bridges.bridge import INBOX, _BridgeOutput, reserve_low_descriptors
+from comity._nodes.cli.bridges.bridge import _BridgeOutput
 from tests.api.bridge.fleet.fleet_runner_support import publish
 from tests.support.commands import run_command
 from tests.support.gateway.fake_validator import ORIGIN

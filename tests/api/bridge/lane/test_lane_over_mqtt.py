@@ -22,9 +22,9 @@ from comity._api.bridge.drivers.barrier import MqttBarrier
 from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.drivers.mqtt_connection import Confirmation, Unacknowledged, connect
 from comity._api.bridge.lane.core.readings import LaneReadings
+from comity._api.bridge.lane_runner import run_lane
 from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
-from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
 from tests.support.commands import run_command

@@ -26,7 +26,7 @@ readings = [
 
 @pytest.fixture
 def check_without(tmp_path, monkeypatch):
-    monkeypatch.setattr("comity._nodes.cli.bridges.check.check_devices", lambda *_, **__: [])
+    monkeypatch.setattr("comity._api.bridge.checks.check_devices", lambda *_, **__: [])
 
     def check(*texts, content=UNATTENDED):
         for text in texts:
@@ -95,7 +95,7 @@ def test_a_lane_may_start_with_the_risks_that_its_file_accepts(tmp_path):
 
 
 def test_the_check_fails_for_a_lane_that_would_not_start(tmp_path, monkeypatch):
-    monkeypatch.setattr("comity._nodes.cli.bridges.check.check_lane", lambda _: [])
+    monkeypatch.setattr("comity._api.bridge.checks.check_lane", lambda _: [])
 
     assert ACCEPTED in run_command("bridge", "check", written(tmp_path), status=1).stdout
     run_command("bridge", "check", written(tmp_path, ACCEPTED), status=0)

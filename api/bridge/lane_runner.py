@@ -1,6 +1,6 @@
-"""Runs `comity bridge lane`: assembles the components of one lane and runs them until a stop is requested.
+"""Assembles the components of one lane, and runs them until a stop is requested.
 
-With `--dry-run`, nothing is signed, sent or opened.
+In a dry run, nothing is signed, sent or opened.
 """
 
 import asyncio
@@ -12,42 +12,38 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any
 
-from comity._nodes.cli.bridges.check import (
-    LANE_LOCK,
-    configured_ledger,
-    lane_broker,
-    learn_ledger,
-    load_bridge_key,
-)
-from comity._nodes.cli.offline import read_policy, stop
-from comity._nodes.exit_status import EXIT_UNAVAILABLE
+from starlette.applications import Starlette
 
-if TYPE_CHECKING:
-    from starlette.applications import Starlette
-
-    from comity._api.bridge.alerts import LaneAlert
-    from comity._api.bridge.config import LaneConfig
-    from comity._api.bridge.drivers.barrier import Barrier
-    from comity._api.bridge.drivers.mqtt import Message, MqttListener
-    from comity._api.bridge.health import DeviceHealth
-    from comity._api.bridge.lane.core.readings import DeviceReading
-    from comity._api.bridge.lane.devices.intake import ReadingReceiver
-    from comity._api.bridge.lane.shell.lane import Signer
-    from comity._api.client.http import AsyncClient
-    from comity._api.client.sender.rounds import SendResult
+from comity._api.bridge.alerts import LaneAlert
+from comity._api.bridge.config import LaneConfig
+from comity._api.bridge.counters import BridgeCounters
+from comity._api.bridge.drivers.barrier import Barrier, MqttBarrier
+from comity._api.bridge.drivers.mqtt import Message, MqttListener, without_share
+from comity._api.bridge.drivers.weighbridge import Weighbridge
+from comity._api.bridge.health import CHECK_INTERVAL_S, DeviceHealth
+from comity._api.bridge.lane.core.readings import DeviceReading, weighing
+from comity._api.bridge.lane.devices.intake import ReadingReceiver, ReadingServer
+from comity._api.bridge.lane.devices.outputs import SupervisedBarrier
+from comity._api.bridge.lane.shell.lane import Lane, Signer
+from comity._api.bridge.lane.shell.offers import OfferRelay, offer_app
+from comity._api.bridge.lane.shell.pass_renewal import PassRenewal
+from comity._api.bridge.lane_services import run_services, side_exit_of
+from comity._api.bridge.output import BridgeOutput
+from comity._api.bridge.startup import LANE_LOCK, configured_ledger, lane_broker, learn_ledger, load_bridge_key
+from comity._api.client.failover import client_of
+from comity._api.client.http import AsyncClient, Retry, TokenSigner
+from comity._api.client.onboard import OnboardDevice
+from comity._api.client.sender.database import OutboxDamaged, OutboxLocked
+from comity._api.client.sender.rounds import SendResult
+from comity._api.runtime.failures import UnavailableError
+from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.program_metrics import export_signer
 
 # The limit of `api.gateway.routes.records.gates` for the name under which an alert is stored.
 _ALERT_NAME_CHARS = 64
 _LAST_COMMANDS_S = 3.0
-
-
-class BridgeOutput(Protocol):
-    """The interface through which a bridge prints its problems and results."""
-
-    def trouble(self, text: str) -> None: ...
-    def result(self, text: str, **fields: Any) -> None: ...
 
 
 class _DryRunSigner:
@@ -69,8 +65,6 @@ class _DryRunSigner:
         return False
 
     async def send_async(self, link: AsyncClient) -> SendResult:
-        from comity._api.client.sender.rounds import SendResult
-
         return SendResult()  # nothing was signed, so nothing is queued
 
 
@@ -84,9 +78,6 @@ class _DryRunBarrier:
 
 async def run_lane(config: LaneConfig, stopping: asyncio.Event, output: BridgeOutput, *, dry_run: bool) -> None:
     """Run a lane until the event `stopping` is set. With `dry_run`, nothing is signed, sent, opened or left on disk."""
-    from comity._api.client.onboard import OnboardDevice
-    from comity._api.client.sender.database import OutboxDamaged, OutboxLocked
-
     if dry_run:
         with TemporaryDirectory() as folder:
             await _run(
@@ -106,7 +97,7 @@ async def run_lane(config: LaneConfig, stopping: asyncio.Event, output: BridgeOu
                 config.participant, load_bridge_key(config.key), config.data, clock_s=time.time, genesis_sha256=ledger
             )
         except (OSError, OutboxLocked, OutboxDamaged) as error:
-            stop(str(error), EXIT_UNAVAILABLE)
+            raise UnavailableError(str(error)) from error
         stack.callback(device.close)
         await _run(config, device, config.barrier, config.data, stopping, output)
 
@@ -119,26 +110,13 @@ def _lock_folder(folder: Path) -> Iterator[None]:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            stop(f"{folder}: another lane uses it; give each lane its own folder as `data`", EXIT_UNAVAILABLE)
+            raise UnavailableError(f"{folder}: another lane uses it; give each lane its own folder as `data`") from None
         yield
 
 
 async def _run(
     config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, stopping: asyncio.Event, output: BridgeOutput
 ) -> None:
-    from comity._api.bridge.counters import BridgeCounters
-    from comity._api.bridge.drivers.barrier import MqttBarrier
-    from comity._api.bridge.drivers.weighbridge import Weighbridge
-    from comity._api.bridge.health import DeviceHealth
-    from comity._api.bridge.lane.core.readings import weighing
-    from comity._api.bridge.lane.devices.intake import ReadingReceiver
-    from comity._api.bridge.lane.devices.outputs import SupervisedBarrier
-    from comity._api.bridge.lane.shell.lane import Lane
-    from comity._api.bridge.lane.shell.offers import OfferRelay, offer_app
-    from comity._api.bridge.lane.shell.pass_renewal import PassRenewal
-    from comity._api.bridge.lane_services import run_services, side_exit_of
-    from comity._api.client.onboard import OnboardDevice
-
     policy, is_dry_run = read_policy(config.policy), isinstance(device, _DryRunSigner)
     health = DeviceHealth(config.rules.patience_s)
     async with _clients(config, device) as (client, *links):
@@ -164,7 +142,7 @@ async def _run(
                 config.rules, device, client, barrier, folder, policy, output.trouble, alert, side_exit=side_exit
             )
         except OSError as error:
-            stop(str(error), EXIT_UNAVAILABLE)
+            raise UnavailableError(str(error)) from error
         relay = OfferRelay(folder, config.offers_to, output.trouble)
         lane.offline.hand_on = relay.add
         readings = intake.app(lambda: relay.code_of(lane.leaving))
@@ -206,11 +184,6 @@ async def _run(
 @asynccontextmanager
 async def _clients(config: LaneConfig, device: Signer) -> AsyncIterator[list[AsyncClient]]:
     """Yield a client that fails over, and then one for each gateway."""
-    from comity._api.client.failover import client_of
-    from comity._api.client.http import Retry, TokenSigner
-    from comity._api.client.onboard import OnboardDevice
-    from comity._api.runtime.program_metrics import export_signer
-
     ledger = config.ledger
     key = load_bridge_key(config.key)
     export_signer(config.participant, key.public.kid)
@@ -236,9 +209,6 @@ def _listener(
     is_dry_run: bool,
 ) -> MqttListener | None:
     """Create the lane's one connection to its broker, for readings and for the barrier, if either uses it."""
-    from comity._api.bridge.drivers.barrier import MqttBarrier
-    from comity._api.bridge.drivers.mqtt import MqttListener, without_share
-
     if config.broker is None or not (config.topics or isinstance(config.barrier, MqttBarrier)):
         return None
     broker, topics = replace(config.broker, clean_client_id=config.broker.client_id), list(config.topics)
@@ -251,23 +221,19 @@ def serve(
     address: tuple[str, int] | None, app: Starlette, what: str, stopping: asyncio.Event, output: BridgeOutput
 ) -> list[asyncio.Task[None]]:
     """Start a server if it has an address. `what` describes it, with {} for its URL."""
-    from comity._api.bridge.lane.devices.intake import ReadingServer
-
     if address is None:
         return []
     host, port = address
     try:
         server = ReadingServer(app, host, port)
     except OSError as error:
-        stop(f"{host}:{port}: {error.strerror or error}", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{host}:{port}: {error.strerror or error}") from error
     output.trouble(f"listening for {what.format(f'http://{host}:{server.port}/')}")
     return [asyncio.create_task(server.run_until(stopping))]
 
 
 async def _watch_readers(intake: ReadingReceiver) -> None:
     """Report silent readers. Runs until cancelled."""
-    from comity._api.bridge.health import CHECK_INTERVAL_S
-
     while True:
         intake.check_silence()
         await asyncio.sleep(CHECK_INTERVAL_S)

@@ -1,4 +1,4 @@
-"""Runs `comity bridge observe` and `replay`, and listens for `comity bridge check`."""
+"""Observes a lane's devices, replays a recording of them, and listens to them for a check."""
 
 import asyncio
 import datetime
@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 
+from comity._api.bridge.checks import BridgeCheckResult
 from comity._api.bridge.config import LaneDevices
 from comity._api.bridge.counters import BridgeCounters
 from comity._api.bridge.drivers.indicators.driver import Weighing
@@ -16,14 +17,14 @@ from comity._api.bridge.drivers.mqtt import MqttListener, without_share
 from comity._api.bridge.drivers.weighbridge import Weighbridge
 from comity._api.bridge.lane.devices.intake import ReadingReceiver
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
+from comity._api.bridge.lane_runner import serve
 from comity._api.bridge.observation.recording import CLOCK, SCALE, DeviceEvent, Recorder, read_recording
 from comity._api.bridge.observation.survey import ObservedVisit, Survey
+from comity._api.bridge.output import BridgeOutput
 from comity._api.bridge.report import Unreadable
+from comity._api.bridge.startup import beside_bridge
+from comity._api.runtime.failures import UnavailableError, UsageError
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
-from comity._nodes.cli.bridges.check import BridgeCheckResult, beside_bridge
-from comity._nodes.cli.bridges.lane import BridgeOutput, serve
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 _COLUMNS = ("messages", "failed", "ignored", "read", "missed", "disagreed")
 
@@ -46,9 +47,9 @@ def _new_recording(path: Path, limit_bytes: int, output: BridgeOutput) -> Iterat
     try:
         descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, PRIVATE_FILE_MODE)
     except FileExistsError:
-        stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
+        raise UsageError(f"{path}: already exists; nothing is overwritten") from None
     except OSError as error:
-        stop(f"{path}: {error.strerror}", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{path}: {error.strerror}") from error
     with os.fdopen(descriptor, "wb", buffering=0) as file:
         recorder, empty_size = Recorder(file, limit_bytes, output.trouble), file.tell()
         try:
@@ -64,7 +65,7 @@ def replay_lane(devices: LaneDevices, path: Path, output: BridgeOutput) -> None:
             for event in read_recording(file, output.trouble):
                 survey.play(event)
     except Unreadable as error:
-        stop(f"{path}, {error}", EXIT_USAGE)
+        raise UsageError(f"{path}, {error}") from error
 
 
 async def check_readers(devices: LaneDevices, stopping: asyncio.Event, output: BridgeOutput) -> list[BridgeCheckResult]:

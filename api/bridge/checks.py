@@ -4,35 +4,31 @@ They send no statement, and only `try_commands` opens the barrier.
 """
 
 import asyncio
-import fcntl
 import tempfile
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
+from comity._api.bridge.config import FleetConfig, LaneConfig, LaneDevices, LedgerConfig
+from comity._api.bridge.drivers.barrier import MqttBarrier, OpcUaBarrier
+from comity._api.bridge.drivers.command_errors import BarrierFailed
+from comity._api.bridge.drivers.http_device import HttpCommand
+from comity._api.bridge.drivers.mqtt import Broker, BrokerRefused, try_broker
+from comity._api.bridge.drivers.mqtt_connection import MQTT_5
+from comity._api.bridge.drivers.weighbridge import try_weighbridge
+from comity._api.bridge.lane.shell.offers import try_entry_lane
+from comity._api.bridge.startup import beside_bridge, configured_ledger, is_running, load_bridge_key, trial_broker
+from comity._api.client import http
+from comity._api.protocol.required_versions import refusal_text, versions_in_force
+from comity._api.runtime.input_files import read_policy
 from comity._api.runtime.listeners import bind_exactly, close_listeners
+from comity._api.runtime.progress import ProgressBars, no_progress
 from comity._api.runtime.redaction import redact
-from comity._ledger.errors import LedgerError
-from comity._ledger.keys.loader import KeyLocation, private_key
-from comity._ledger.keys.token import KeyUnavailable, PinRefused
-from comity._ledger.ledger_file import genesis_sha256_in_file
+from comity._ledger.algorithms import PrivateKey
 from comity._ledger.paths import exists
 from comity._ledger.tlog.proof_check import Verdict
-from comity._nodes.cli.offline import progress_bar, read_policy, stop
-from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
-
-if TYPE_CHECKING:
-    from comity._api.bridge.config import FleetConfig, LaneConfig, LaneDevices, LedgerConfig
-    from comity._api.bridge.drivers.mqtt import Broker
-    from comity._api.client.http import AsyncClient
-    from comity._api.client.onboard import OnboardDevice
-    from comity._ledger.algorithms import PrivateKey
 
 # If many keys have the same problem, only this many are listed.
 LISTED_NAMES = 5
-LEARN_LEDGER_TIMEOUT_S = 3.0
-LANE_LOCK = "lane.lock"
 _UNCONFIRMED_BARRIER = (
     "with MQTT 3.1.1 a broker acknowledges even a message that it denies, so the lane cannot know whether the barrier "
     "got its command: set `opened_topic`, or use a broker with MQTT 5"
@@ -58,42 +54,7 @@ class BridgeCheckResult:
         return Verdict.FAILS if self.trouble else Verdict.HOLDS
 
 
-def load_bridge_key(place: KeyLocation) -> PrivateKey:
-    """Load a private key named in a bridge's configuration, or exit with an error."""
-    try:
-        return private_key(place)
-    except (OSError, LedgerError, PinRefused) as error:
-        stop(f"{place}: {getattr(error, 'strerror', None) or error}", EXIT_USAGE)
-    except KeyUnavailable as error:
-        stop(f"{place}: {error}", EXIT_UNAVAILABLE)
-
-
-def beside_bridge(broker: Broker, purpose: str) -> Broker:
-    """Return the broker with a client id that cannot displace the running bridge, such as `fleet-check`."""
-    return replace(broker, clean_client_id=f"{broker.client_id}-{purpose}")
-
-
-def lane_broker(config: LaneConfig, broker: Broker, purpose: str) -> Broker:
-    """Return the broker for a trial of a lane: with the lane's own client id and rights, unless the lane is running."""
-    return _trial_broker(broker, purpose, is_running(config))
-
-
-def _trial_broker(broker: Broker, purpose: str, is_in_use: bool) -> Broker:
-    return beside_bridge(broker, purpose) if is_in_use else replace(broker, clean_client_id=broker.client_id)
-
-
-def is_running(config: LaneConfig) -> bool:
-    try:
-        with (config.data / LANE_LOCK).open("rb") as lock:
-            fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
-    except FileNotFoundError, NotADirectoryError:
-        return False
-    except OSError:  # locked, or another user's
-        return True
-    return False
-
-
-def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
+def check_fleet(config: FleetConfig, progress_bar: ProgressBars = no_progress) -> list[BridgeCheckResult]:
     """Check a fleet bridge: its keys, the gateway, the enrolment of each truck, and the broker."""
     keys = {name: load_bridge_key(place) for name, place in config.keys.items()}
     if config.ledger.policy is not None:
@@ -103,15 +64,13 @@ def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
             f"{config.path.name}: {len(keys)} {'truck' if len(keys) == 1 else 'trucks'}, each with its key"
         )
     ]
-    found += check_ledger(config.ledger, keys)
+    found += check_ledger(config.ledger, keys, progress_bar=progress_bar)
     topics = [topic for source in config.sources for topic in source.topics]
     return [*found, check_broker(beside_bridge(config.broker, "check"), topics), _check_folder(config.data)]
 
 
 def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
     """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the devices."""
-    from comity._api.bridge.lane.shell.offers import try_entry_lane
-
     read_policy(config.policy)
     found = [
         BridgeCheckResult(f"{config.path.name}: lane {config.rules.name}, which signs {', '.join(config.rules.signs)}")
@@ -125,11 +84,9 @@ def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
 
 def check_devices(devices: LaneDevices, *, is_in_use: bool = False) -> list[BridgeCheckResult]:
     """Check all of a lane's equipment that answers when it is asked."""
-    from comity._api.bridge.drivers.weighbridge import try_weighbridge
-
     found = []
     if devices.broker is not None:
-        found.append(check_broker(_trial_broker(devices.broker, "check", is_in_use), list(devices.topics)))
+        found.append(check_broker(trial_broker(devices.broker, "check", is_in_use), list(devices.topics)))
     if (source := devices.weighbridge) is not None:
         shown: list[str] = []
         trouble = asyncio.run(try_weighbridge(source, shown.append))
@@ -143,13 +100,10 @@ def check_devices(devices: LaneDevices, *, is_in_use: bool = False) -> list[Brid
 
 def try_commands(devices: LaneDevices) -> list[BridgeCheckResult]:
     """Command each barrier and the trigger once, and set the sign to `wait`."""
-    from comity._api.bridge.drivers.barrier import MqttBarrier
-    from comity._api.bridge.drivers.command_errors import BarrierFailed
-
     commands, found = {}, []
     for name, output in (("barrier", devices.barrier), ("side exit", devices.side_exit), ("trigger", devices.trigger)):
         if isinstance(output, MqttBarrier):
-            commands[name] = replace(output, broker=_trial_broker(output.broker, "check", False)).open
+            commands[name] = replace(output, broker=trial_broker(output.broker, "check", False)).open
         elif output is not None:
             commands[name] = output.open
     if devices.sign is not None:
@@ -182,12 +136,6 @@ def _check_listening(host: str, port: int) -> BridgeCheckResult:
 
 def _check_output(name: str, device: object, is_in_use: bool) -> BridgeCheckResult:
     """Try as much of a barrier or a sign as moves nothing, and say how much that was."""
-    from comity._api.bridge.drivers.barrier import MqttBarrier, OpcUaBarrier
-    from comity._api.bridge.drivers.command_errors import BarrierFailed
-    from comity._api.bridge.drivers.http_device import HttpCommand
-    from comity._api.bridge.drivers.mqtt import BrokerRefused, try_broker
-    from comity._api.bridge.drivers.mqtt_connection import MQTT_5
-
     try:
         if isinstance(device, HttpCommand | OpcUaBarrier):
             has_logged_in = asyncio.run(device.probe())
@@ -197,7 +145,7 @@ def _check_output(name: str, device: object, is_in_use: bool) -> BridgeCheckResu
             return BridgeCheckResult(what, heard="accepts the login")
         if isinstance(device, MqttBarrier):
             topics = [device.opened_topic] if device.opened_topic else []
-            version = try_broker(_trial_broker(device.broker, "check", is_in_use), topics)
+            version = try_broker(trial_broker(device.broker, "check", is_in_use), topics)
             # Whoever sets `version` has accepted this.
             trouble = "" if topics or version == MQTT_5 or device.broker.version else _UNCONFIRMED_BARRIER
             what = f"{name} {device.topic}, over MQTT {version}"
@@ -207,34 +155,23 @@ def _check_output(name: str, device: object, is_in_use: bool) -> BridgeCheckResu
     return BridgeCheckResult(name, reached=False)
 
 
-def configured_ledger(ledger: LedgerConfig) -> bytes | None:
-    """Return the genesis hash that a bridge's `policy` names, if that is a trust file."""
-    return None if ledger.policy is None else genesis_sha256_in_file(read_policy(ledger.policy))
-
-
-async def learn_ledger(device: OnboardDevice, client: AsyncClient) -> None:
-    """Let a device fetch the genesis hash before it signs. If the gateway is offline, it retries when it next sends."""
-    with suppress(TimeoutError):
-        async with asyncio.timeout(LEARN_LEDGER_TIMEOUT_S):
-            await device.learn_ledger_async(client)
-
-
 def check_ledger(
-    ledger: LedgerConfig, keys: dict[str, PrivateKey], steps: tuple[str, ...] = ()
+    ledger: LedgerConfig,
+    keys: dict[str, PrivateKey],
+    steps: tuple[str, ...] = (),
+    progress_bar: ProgressBars = no_progress,
 ) -> list[BridgeCheckResult]:
     """Check that each gateway serves the configured authority and log, and that the keys are enrolled.
 
     `steps` are those of a lane, which also needs the required contract versions.
     """
-    return [each for url in ledger._gateways for each in _check_gateway(replace(ledger, gateway=url), keys, steps)]
+    gateways = (replace(ledger, gateway=url) for url in ledger._gateways)
+    return [result for each in gateways for result in _check_gateway(each, keys, steps, progress_bar)]
 
 
 def _check_gateway(
-    ledger: LedgerConfig, keys: dict[str, PrivateKey], steps: tuple[str, ...]
+    ledger: LedgerConfig, keys: dict[str, PrivateKey], steps: tuple[str, ...], progress_bar: ProgressBars
 ) -> list[BridgeCheckResult]:
-    from comity._api.client import http
-    from comity._api.protocol.required_versions import refusal_text, versions_in_force
-
     what = f"gateway {redact(ledger.gateway)}"
     unchecked = BridgeCheckResult("enrolled", "not reached: needs the right gateway", reached=False)
     try:
@@ -274,8 +211,6 @@ def _check_gateway(
 
 
 def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey, steps: tuple[str, ...]) -> str:
-    from comity._api.client import http
-
     signer = http.TokenSigner(key, participant=name, origin=ledger.log, authority=ledger.authority)
     try:
         with http.Client(
@@ -291,8 +226,6 @@ def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey, steps: 
 
 
 def check_broker(broker: Broker, topics: list[str]) -> BridgeCheckResult:
-    from comity._api.bridge.drivers.mqtt import BrokerRefused, try_broker
-
     what = f"broker {broker.host}:{broker.port}"
     try:
         try_broker(broker, topics)
