@@ -10,7 +10,7 @@ from hashlib import sha256
 from typing import NamedTuple
 
 from comity._contracts.declaration.export_trucks import is_lot
-from comity._contracts.declaration.objections import load_objections, objections_key, refused_trucks
+from comity._contracts.declaration.objections import FREEING_PREFIX, load_objections, objections_key, refused_trucks
 from comity._contracts.declaration.record import Declaration, declaration_key, load_declaration
 from comity._contracts.escort.record import load_movement, movement_key
 from comity._contracts.kernel.containment import ContainedError
@@ -38,10 +38,10 @@ class _ExportIndex(NamedTuple):
     digest: bytes = b""  # of all that its rows rest on, because most writes only add a truck
     trucks: tuple[str, ...] = ()  # those that may have rows
     ever_refused: tuple[str, ...] = ()
-    watched: tuple[str, ...] = ()  # the trips whose `_Watchers` name this export
+    watched: tuple[str, ...] = ()  # the trips whose `Watchers` name this export
 
 
-class _Watchers(NamedTuple):
+class Watchers(NamedTuple):
     """The exports whose doubts begin at a time that a trip's record shows. The trip may no longer carry them."""
 
     ucrs: tuple[str, ...] = ()
@@ -51,7 +51,7 @@ def _index_key(ucr: str) -> str:
     return f"derived/export/{ucr}"
 
 
-def _watchers_key(mrn: str) -> str:
+def watchers_key(mrn: str) -> str:
     return f"derived/trip/{mrn}"
 
 
@@ -84,6 +84,8 @@ class Derivation:
                 trips[key.rpartition("/")[2]] = True
             elif key.startswith(OfficialDocument.key("")):
                 documents.add(key.partition("/")[2])
+            elif key.startswith(FREEING_PREFIX):  # verdicts read it as they do a standing row
+                self._rows[rows.last_change_key(key)] = encode([self._height])
             elif key.startswith(_OF_EXPORT) and self._working.stored(_index_key(key.partition("/")[2])):
                 exports.add(key.partition("/")[2])
         for mrn, has_changed_documents in sorted(trips.items()):
@@ -135,7 +137,7 @@ class Derivation:
         ever_refused, watched = refused.union(last.ever_refused), refused.union(each.mrn for each in listed if each.mrn)
         found, trucks = export_rows(record, standing, ever_refused)
         for mrn in watched.difference(last.watched):
-            found[_watchers_key(mrn)] = rows.encode_row(_Watchers(tuple(sorted({*self._watchers(mrn), ucr}))))
+            found[watchers_key(mrn)] = rows.encode_row(Watchers(tuple(sorted({*self._watchers(mrn), ucr}))))
         if total:
             found[known_returns_key(ucr)] = rows.encode_row(KnownReturns(total, standing.returns))
         outdated = dict.fromkeys(rows.truck_key(mrn, ucr, each) for mrn in last.trucks for each in _KINDS)
@@ -143,8 +145,8 @@ class Derivation:
         return {**outdated, **found, _index_key(ucr): rows.encode_row(index)}
 
     def _watchers(self, mrn: str) -> tuple[str, ...]:
-        raw = self._rows.get(_watchers_key(mrn)) or self._working.stored(_watchers_key(mrn))
-        return rows.decode_row(_Watchers, raw).ucrs if raw else ()
+        raw = self._rows.get(watchers_key(mrn)) or self._working.stored(watchers_key(mrn))
+        return rows.decode_row(Watchers, raw).ucrs if raw else ()
 
     def _with_replacements(self, names: set[str]) -> list[OfficialDocument]:
         """A truck is also judged by the documents before and after the one that it lists."""

@@ -5,19 +5,28 @@ doubt begins with its loading.
 """
 
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.objections import OBJECTIONS_LISTED, load_objections
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, load_movement, shortages_key
-from comity._contracts.escort.timeline import EXPORTED, MISREAD, MISSING, RETURNED, TAKEN_OFF
+from comity._contracts.escort.timeline import (
+    EXPORTED,
+    LOST,
+    MISREAD,
+    MISSING,
+    OF_VEHICLE,
+    RETURNED,
+    TAKEN_OFF,
+    Amendment,
+    Finding,
+)
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.standing.rows import decode_row
 
 _STEPS_HOME = ("cancelled", "handover_refused", "sent_back", "returned", "aborted")
-_STEPS_THAT_UNLOAD = ("amended", "resumed")
 _NEVER_MS = 2**63
 _DROPPED_RETURNS_KEPT = 128  # earlier ones are merged, which can only widen a doubt
 
@@ -49,7 +58,10 @@ def refusal_doubt_ms(export: Declaration, trips: WorkingSet) -> int | None:
             # Until the refused truck has ended abroad, any other may have taken its goods.
             if not (is_exported or has_listed_exit(export, mrn)):
                 return 0
-            times_ms += [refusal.since_ms, *(_parts_left_ms(trip, export.ucr, trips) if trip else ())]
+            times_ms.append(refusal.since_ms)
+            if trip:
+                sent_back = (step for step in timeline_of(trip).steps if step.what == "sent_back" and not step.void)
+                times_ms += [*(step.happened_ms for step in sent_back), *_parts_left_ms(trip, export.ucr, trips)]
     return min(times_ms, default=None)
 
 
@@ -88,36 +100,58 @@ def goods_left_ms(trip: Movement, ucr: str, trips: WorkingSet) -> int | None:
 
 
 def _parts_left_ms(trip: Movement, ucr: str, trips: WorkingSet) -> Iterator[int]:
-    """Yield the times at which a truck may have left goods of an export behind, even if it has made them up since."""
-    timeline = timeline_of(trip)
+    """Yield the times at which a truck may have left goods of an export at home, even if it has made them up since.
+
+    An amendment dates such a loss. One that nobody has dated may have happened at any time after the loading.
+    """
+    timeline, loaded_ms = timeline_of(trip), _loading_ms(trip)
     abroad_ms = (each.recorded_ms for each in timeline.custody if each.authority == trip.plan.destination)
     crossed_ms = next(abroad_ms, _NEVER_MS)
-    removals = (each for each in timeline.supplement.removed if (each.ucr, each.fate) == (ucr, RETURNED))
-    is_short = ucr in (trips.row(shortages_key(trip.plan.mrn)) or ())
-    is_taken_off = any(lot.ucr == ucr and lot.place in (TAKEN_OFF, MISSING) for lot in timeline.lots)
-    # An amendment that names its removals says where they went, which may be into customs' hands.
-    unexplained = (each for each in timeline.amendments if all(change.field != "removed_g" for change in each.changes))
-    changes = (change for each in unexplained if each.recorded_ms <= crossed_ms for change in each.changes)
-    was_lowered = any(_lowers_load(ucr, *change) for change in changes)
-    masses = (each for each in timeline.findings if each.kind == "mass" and each.verdict != MISREAD)
-    lighter_ms = [each.recorded_ms for each in masses if int(each.seen or 0) < int(each.expected or 0)]
-    if is_short or is_taken_off or any(removals) or was_lowered or any(each < crossed_ms for each in lighter_ms):
-        recorded_ms = [step.happened_ms for step in timeline.steps if step.what in _STEPS_THAT_UNLOAD]
-        yield from recorded_ms
+    is_short = _is_short(trip, ucr, trips)
+    at_home = (each for each in timeline.amendments if loaded_ms <= each.happened_ms and each.recorded_ms <= crossed_ms)
+    dated_ms = [each.happened_ms for each in at_home if _may_take_off(each, ucr, is_short=is_short)]
+    amending = {each.statement for each in timeline.amendments}
+    found_ms = [
+        each.recorded_ms for each in timeline.findings if _may_show_loss(each) and each.statement not in amending
+    ]
+    if is_short or dated_ms or any(each < crossed_ms for each in found_ms):
+        yield from dated_ms
         is_weighed = any(each.event == "load" and each.goods_g is not None for each in timeline.readings)
-        may_have_lost_goods_unseen = not is_weighed or lighter_ms or timeline.rulings
-        if not recorded_ms or may_have_lost_goods_unseen:
-            yield _loading_ms(trip)
+        if found_ms or timeline.rulings or not (dated_ms and is_weighed):
+            yield loaded_ms
 
 
-def _lowers_load(ucr: str, field: str, before: Any, after: Any) -> bool:
-    if field == "shares":
-        return sum(mass_g for each, mass_g in after if each == ucr) < sum(
-            mass_g for each, mass_g in before if each == ucr
-        )
-    if field == "declarations":
-        return ucr in before and ucr not in after
-    return field == "goods_g" and (after or 0) < (before or 0)
+def _is_short(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
+    """Return whether the truck now lacks goods of an export that stayed at home, and that customs do not have."""
+    timeline = timeline_of(trip)
+    removals = (each for each in timeline.supplement.removed if each.ucr == ucr)
+    return (
+        any(each.fate == RETURNED or (each.fate == LOST and not each.abroad) for each in removals)
+        or any(lot.ucr == ucr and lot.place in (TAKEN_OFF, MISSING) for lot in timeline.lots)
+        or ucr in (trips.row(shortages_key(trip.plan.mrn)) or ())
+    )
+
+
+def _may_take_off(amendment: Amendment, ucr: str, *, is_short: bool) -> bool:
+    changes = {field: (old, new) for field, old, new in amendment.changes}
+    if "removed_g" in changes:  # it names where the goods went, which may be into customs' hands
+        return is_short
+    if "containers" in changes and len(changes["containers"][1]) < len(changes["containers"][0]):
+        return True
+    if "shares" in changes:
+        old_g, new_g = (sum(mass_g for each, mass_g in shares if each == ucr) for shares in changes["shares"])
+        return bool(new_g < old_g)
+    old_ucrs, new_ucrs = changes.get("declarations", ((), ()))
+    old_g, new_g = changes.get("goods_g", (0, 0))
+    return (ucr in old_ucrs and ucr not in new_ucrs) or (new_g or 0) < (old_g or 0)
+
+
+def _may_show_loss(finding: Finding) -> bool:
+    if finding.verdict in (MISREAD, OF_VEHICLE):
+        return False
+    if finding.kind == "mass":
+        return int(finding.seen or 0) < int(finding.expected or 0)
+    return finding.kind in ("quantity", "container_missing")
 
 
 def _loading_ms(trip: Movement) -> int:

@@ -195,7 +195,7 @@ def excerpt_key(ucr: str) -> str:
 
 
 def last_change_key(standing_key: str) -> str:
-    """Return the key of the height at which a standing row last changed. Gateways read it, and never prove it."""
+    """Return the key of the height at which a standing row or a freeing last changed. Gateways never prove it."""
     return f"derived/changed/{standing_key.removeprefix(STANDINGS)}"
 
 

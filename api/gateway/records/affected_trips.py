@@ -25,7 +25,8 @@ from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.endings import first_ending_ms, possibly_ended
 from comity._contracts.queries.reliance_rows import USED
-from comity._contracts.standing.rows import export_key, last_change_key
+from comity._contracts.standing.derivation import Watchers, watchers_key
+from comity._contracts.standing.rows import decode_row, export_key, last_change_key
 from comity._contracts.verdict.documents import of_document
 from comity._contracts.verdict.later_events import of_declaration
 from comity._contracts.verdict.remark import Severity
@@ -79,10 +80,10 @@ async def affected_trips(gateway: Gateway, entries: Sequence[FeedEntry]) -> Asyn
                 if causes := _steps_that_matter(record, steps[key]):
                     changes.setdefault(shared_key, []).extend(causes)
     # News about one trip, even a note, can put the other trucks of its exports in doubt.
-    exports = {export_key(ucr) for movement in movements.values() for ucr in movement.came_with()}
-    heights = await last_change_heights(gateway, exports)
-    for key, movement in movements.items():
-        for ucr in movement.came_with():
+    exports = await _exports_dated_by(gateway, movements)
+    heights = await last_change_heights(gateway, {export_key(ucr) for ucrs in exports.values() for ucr in ucrs})
+    for key, ucrs in exports.items():
+        for ucr in ucrs:
             if causes := [each for each in changes[key] if each.height <= heights.get(export_key(ucr), -1)]:
                 changes.setdefault(declaration_key(ucr), []).extend(causes)
 
@@ -101,6 +102,14 @@ async def last_change_heights(gateway: Gateway, standing_keys: Iterable[str]) ->
     """Return the height of the block that last changed each standing row, unless none has."""
     keys = {last_change_key(key): key for key in standing_keys}
     return {keys[key]: int(row_of(key, raw)[0]) for key, raw in (await gateway.pool.records(keys)).items()}
+
+
+async def _exports_dated_by(gateway: Gateway, movements: Mapping[str, Movement]) -> dict[str, tuple[str, ...]]:
+    """Return, by each movement's key, the exports whose doubts its record can date. It may no longer carry them."""
+    keys = {watchers_key(movement.plan.mrn): key for key, movement in movements.items()}
+    stored = await gateway.pool.records(keys)
+    watching = {keys[key]: decode_row(Watchers, raw).ucrs for key, raw in stored.items()}
+    return {key: (*movement.came_with(), *watching.get(key, ())) for key, movement in movements.items()}
 
 
 async def _movements(gateway: Gateway, keys: Iterable[str]) -> dict[str, Movement]:

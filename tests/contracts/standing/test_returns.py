@@ -13,7 +13,7 @@ from tests.support.contracts.customs import colleague
 from tests.support.contracts.freight import crossing_certificate, shares
 from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
-from tests.support.harnesses.memory_post import CN, KZ, WHEAT, WHY, MemoryPost, T
+from tests.support.harnesses.memory_post import CN, KZ, WHEAT, WHY, MemoryPost, T, box
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots import checks
 from tests.support.lots.mishaps import BREAKDOWN, HEALTH, free
@@ -80,6 +80,70 @@ def test_a_load_that_is_made_up_again_still_dates_the_doubt(is_shared):
     post.wait(600)
 
     post.do("end", KZ, mrn, {"result": "returned", **HEALTH})
+
+    assert verdict(post, since) == "not_yet"
+
+
+COUNTED = {"quantities": [{"unit": "H87", "amount": "1000"}]}
+
+
+@pytest.mark.parametrize(
+    ("trip", "amendment"),
+    [
+        ({"containers": [box(1), box(2)]}, {"containers": [box(1)]}),
+        ({"load": COUNTED}, {"quantities": [{"unit": "H87", "amount": "600"}]}),
+    ],
+    ids=["a container", "pieces"],
+)
+def test_goods_that_leave_without_a_weighing_date_the_doubt(trip, amendment):
+    post = MemoryPost()
+    ucr = post.declare(300)
+    mrn = post.trip(ucr, "at_border", **trip)
+    post.do("amend", KZ, mrn, BREAKDOWN | amendment)
+    since = post.trip(ucr, "discharged")
+
+    post.do("end", KZ, mrn, {"result": "returned", **HEALTH})
+
+    assert verdict(post, since) == "not_yet"
+
+
+def amended_before_loading(post, ucr, other):
+    halves = {"shares": shares({ucr: 15, other: 15})}
+    mrn = post.trip([ucr, other], "planned", load=halves)
+    post.do("amend", KZ, mrn, halves | {"reason_code": "data_error"})
+    return mrn, lambda: post.on(mrn, "discharged")
+
+
+def without_another_firms_goods(post, ucr, other):
+    mrn = post.trip([ucr, other], "at_border", load={"shares": shares({ucr: 15, other: 15})})
+    post.do("amend", KZ, mrn, BREAKDOWN | {"declarations": [ucr], "mass_g": 30 * T})
+    return mrn, lambda: (post.cross(mrn, 30), post.say("discharge", CN, mrn))
+
+
+@pytest.mark.parametrize("begin", [amended_before_loading, without_another_firms_goods])
+def test_a_change_that_takes_off_none_of_the_goods_dates_no_doubt(begin):
+    post = MemoryPost()
+    ucr = post.declare(300)
+    refused, finish = begin(post, ucr, post.declare(300))
+    earlier = post.trip(ucr, "discharged")
+    finish()
+
+    refuse(post, ucr, refused)
+
+    assert verdict(post, earlier) == "yes"
+
+
+def test_a_refusal_doubts_the_trucks_since_a_part_of_its_goods_was_sent_back():
+    post = MemoryPost()
+    ucr = post.declare(300)
+    mrn, sent_ms = post.trip(ucr, "handed_over"), post.now_ms
+    post.wait(600)
+    since = post.trip(ucr, "discharged", mass=35)
+    delivered = {"removed": [{"ucr": ucr, "mass_g": 10 * T, "fate": "delivered"}]}
+    post.do("send_back", CN, mrn, BREAKDOWN | delivered, age_s=(post.now_ms - sent_ms) // 1000 - 60)
+    post.do("take_back", KZ, mrn, post.weighed(mrn, 35))
+
+    refuse(post, ucr, mrn)
 
     assert verdict(post, since) == "not_yet"
 

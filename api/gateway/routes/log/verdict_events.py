@@ -17,7 +17,7 @@ from comity._api.gateway.records.verdicts import verdict_in
 from comity._api.gateway.routes.log.ending_events import trip_event
 from comity._api.gateway.routes.related_records import shown_records
 from comity._api.gateway.upstream.feed import FeedEntry
-from comity._contracts.declaration.objections import FREE_TRUCKS, freeing_key
+from comity._contracts.declaration.objections import FREEING_PREFIX
 from comity._contracts.escort.record import movement_key
 from comity._contracts.standing.rows import STANDINGS
 from comity._contracts.verdict.standings import States, has_rows
@@ -52,7 +52,7 @@ async def _judge(
     shown = await gateway.unreadable.map_batch(movements, partial(shown_records, gateway, caller))
     verdicts = gateway.unreadable.map({key: key for key in shown}, lambda key: verdict_in(movements[key], shown[key]))
     heights = await last_change_heights(
-        gateway, {key for each in shown.values() for key in each if key.startswith(STANDINGS)}
+        gateway, {key for each in shown.values() for key in each if key.startswith((STANDINGS, FREEING_PREFIX))}
     )
     events: list[tuple[int, str, VerdictEventView]] = []
     for key, verdict in verdicts.items():
@@ -78,9 +78,4 @@ def _causes(affected: AffectedTrip, shown: States, heights: Mapping[str, int]) -
     if not has_rows(trip.mrn, shown):
         return entries if key in shown else []
     changed_height = max(heights.get(each, -1) for each in shown)
-    rests_on_freeing = freeing_key(key.partition("/")[2]) in shown
-    return [
-        each
-        for each in entries
-        if each.height <= changed_height or (rests_on_freeing and each.statement.kind == FREE_TRUCKS)
-    ]
+    return [each for each in entries if each.height <= changed_height]

@@ -10,6 +10,7 @@ import pytest
 from comity._api.gateway.routes.log.events import get_events
 from comity._contracts.queries.endings import VERDICT, has_ended
 from comity.verify import verify
+from tests.contracts.lots.test_objections import refuse
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import a_moment, on_paper
 from tests.support.harnesses.both_gateways import both_gateways
@@ -19,7 +20,7 @@ from tests.support.harnesses.served_gateway import bearer
 from tests.support.harnesses.signed_chain import POLICY, signing_key
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.lots.checks import verdict
-from tests.support.lots.mishaps import MISHAPS, LotWithMishap
+from tests.support.lots.mishaps import MISHAPS, LotWithMishap, free
 from tests.support.lots.year import Year
 
 REASON = {"reason_code": "health"}
@@ -199,3 +200,31 @@ async def test_another_truck_can_end_an_overdraft_by_giving_its_share_back():
     await listener.read()
 
     assert listener.verdicts[first] == verdict(post, first) != "no"
+
+
+async def test_a_second_refusal_reaches_the_listeners_of_a_freed_truck():
+    post = IndexedPost()
+    ucr = post.declare(300)
+    refuse(post, ucr, post.trip(ucr, "discharged"))
+    second, third = post.trip(ucr, "discharged"), post.trip(ucr, "discharged")
+    free(post, ucr, close=True)
+    listener = Listener(post, STEPPE)
+    await listener.read()
+
+    refuse(post, ucr, second, 2)
+
+    assert sorted(news(await listener.read())) == [(second, "no"), (third, "not_yet")]
+
+
+async def test_a_ruling_reaches_the_trucks_of_an_export_that_its_trip_no_longer_carries():
+    post = IndexedPost()
+    ucr, other = post.declare(300), post.declare(300)
+    turned_away, since = post.trip(ucr, "offered"), post.trip(ucr, "discharged")
+    post.do("refuse_handover", CN, turned_away, REASON)
+    post.do("amend", KZ, turned_away, {"declarations": [other], "reason_code": "data_error"})
+    listener = Listener(post, STEPPE)
+    await listener.read()
+
+    post.rule(turned_away, "returned")
+
+    assert (since, "not_yet") in news(await listener.read())
