@@ -1,7 +1,7 @@
 """Plans the statements about one of our own import declarations, and finds the export of a file without a link."""
 
 import logging
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -14,25 +14,19 @@ from comity._api.connect.links import UNLINKED, DeclarationLink, Links
 from comity._api.documents.inbound.citations import (
     CITED_COUNTRY,
     CitationError,
-    check_citation,
-    check_own_number,
-    cited_export,
 )
 from comity._api.documents.inbound.inputs import DeclarationFile, Group
+from comity._api.documents.inbound.planner import Batch, FileOptions, ImportPlanner
 from comity._api.documents.inbound.procedure import (
     AMEND_ADVICE,
     REUSE_ADVICE,
-    SHARED_ADVICE,
     Result,
     Step,
     cancellation_payload,
     is_direct_return,
     plan,
-    plan_approved_refusal,
     plan_event,
-    plan_returned_truck,
 )
-from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.export_trucks import listed_trucks
 from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING
 from comity._contracts.declaration.record import Declaration, declaration_key
@@ -54,40 +48,63 @@ def report_skipped_release(ucr: str, number: object, reason: str) -> None:
     _log.warning("%s: the release of the import %s is not recorded: %s", ucr, number, reason)
 
 
-class ImportPlanner:
-    """Raises BadMessageError and NotYetError."""
+class _VerifiedExports:
+    """Reads exports from the connector's own copy of the records."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+
+    def export(self, ucr: str) -> _View | None:
+        record = self._records.get(declaration_key(ucr))
+        return None if record is None else declaration_view(record)
+
+    def export_with_number(self, number: str) -> _View | None:
+        ucr = self._records.ucr_of(number, CITED_COUNTRY)
+        export = self.export(ucr) if ucr else None
+        return export if export is not None and export["partner"] == self._records.authority else None
+
+    def ucrs_naming(self, number: str) -> list[str]:
+        return self._records.ucrs_of(number)
+
+    def trucks_of(self, ucr: str) -> Iterator[_View]:
+        for mrn in listed_trucks(self._records.get(declaration_key(ucr))):
+            if (record := self._records.get(movement_key(mrn))) is not None:
+                yield movement_view(record)
+
+
+class ImportIntents:
+    """Turns the steps of `ImportPlanner` into intents. Raises BadMessageError and NotYetError."""
 
     def __init__(self, records: Records, links: Links) -> None:
         self._records = records
         self._links = links
+        self._exports = _VerifiedExports(records)
+        self._planner = ImportPlanner(self._exports)
 
     def intents(
         self, source: Input, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool
     ) -> Iterator[Intent]:
-        others = self.other_exports(linked.ucr, group.number)
-        if group.declaration is not None and (record := self._records.get(declaration_key(linked.ucr))):
-            self._check_citation(group.declaration, group.number, record)
-            if others and not group.is_return:
-                raise BadMessageError(f"the import {group.number} covers several exports: {SHARED_ADVICE}")
-        for export in (*others, linked):
-            yield from self._intents_for_export(source, export, group, identity, amend=amend)
+        if (export := self._exports.export(linked.ucr)) is None:
+            key = declaration_key(linked.ucr)
+            raise NotYetError(f"the ledger has no record {key}", key)
+        try:
+            for batch in self._planner.plan(group, export, FileOptions(amend)):
+                if batch.follows_approval:
+                    yield from self._if_allowed(source, batch, identity)
+                    continue
+                # A draft is of one export, and a return counts whatever version it was drafted from.
+                is_drafted = batch.ucr == linked.ucr and not group.is_return
+                link = linked if is_drafted else DeclarationLink(batch.ucr, group.number)
+                yield from self._intents_of(batch.steps, link, group, identity)
+        except CitationError as error:
+            raise BadMessageError(str(error)) from error
 
     def other_exports(self, ucr: str, number: str) -> list[DeclarationLink]:
-        """Return the exports that share an import with this one.
-
-        Decide on them first: a cancellation takes this export off the number, and they could then not be found.
-        """
-        holders = self._records.ucrs_of(number)
-        others = [each for each in holders if each != ucr] if ucr in holders else []
-        return [DeclarationLink(each, number) for each in others if self._is_in_force(each, number)]
-
-    def _is_in_force(self, ucr: str, number: str) -> bool:
-        recorded = self._recorded_import(ucr, number)
-        return recorded is not None and recorded["state"] != CANCELLED
+        return [DeclarationLink(each, number) for each in self._planner.other_exports(ucr, number)]
 
     def is_redundant(self, intent: Intent) -> bool:
         """Return whether an import has this decision already, or a later receipt."""
-        recorded = self._recorded_import(intent.subject, str(intent.payload.get("number")))
+        recorded = self._planner.recorded(intent.subject, str(intent.payload.get("number")))
         if recorded is None or self._records.is_signed(intent):
             return False
         receipt = intent.payload.get("receipt")
@@ -101,25 +118,17 @@ class ImportPlanner:
     def _intent(self, identity: Identity, ucr: str, label: str, step: Step) -> Intent:
         return identity.intent(f"declaration.{step.event}", ucr, label, step.payload_to_sign())
 
-    def _intents_for_export(
-        self, source: Input, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool
+    def _intents_of(
+        self, steps: Sequence[Step], linked: DeclarationLink, group: Group, identity: Identity
     ) -> Iterator[Intent]:
-        key = declaration_key(linked.ucr)
-        record: Declaration | None = self._records.get(key)
-        if record is None:
-            raise NotYetError(f"the ledger has no record {key}", key)
-        recorded = self._recorded_import(linked.ucr, group.number)
-        steps = plan(group, recorded, amend=amend, exporting_country=record.home_country)
-        if group.is_return:
-            linked = DeclarationLink(linked.ucr, linked.number)  # a return counts whatever version it was drafted from
-            steps += plan_returned_truck(group, recorded)
         for step in steps:
             if step.result is Result.TO_RECORD:
                 label = "figures" if "figures" in step.payload else step.event
                 intent = self._intent(identity, linked.ucr, label, step)
                 yield with_subject(self._records, self._links, intent, linked)
             elif step.result is Result.WAITING:
-                raise NotYetError("the import declaration is cleared before its release has arrived", key)
+                reason = "the import declaration is cleared before its release has arrived"
+                raise NotYetError(reason, declaration_key(linked.ucr))
             elif step.result is Result.CONFLICT:
                 advice = "`amend = true` replaces them"
                 raise BadMessageError(step.detail.replace(AMEND_ADVICE, advice))
@@ -128,7 +137,6 @@ class ImportPlanner:
             elif step.result is not Result.ALREADY_RECORDED and self._has_new_release(linked.ucr, group, identity):
                 reason = REFUSED_NUMBER if step.result is Result.NO_DECISION else step.detail
                 report_skipped_release(linked.ucr, group.number, reason)
-        yield from self.refusal_intents(source, linked.ucr, group.number, identity)
 
     def _has_new_release(self, ucr: str, group: Group, identity: Identity) -> bool:
         is_release = any(each.receipt.action.startswith("release") for each in group.receipts)
@@ -136,7 +144,7 @@ class ImportPlanner:
 
     def _report_unrecorded(self, file: DeclarationFile, ucr: str, number: str) -> None:
         """A file for a cancelled import may be a late copy, or the first news that its number is used again."""
-        recorded = self._recorded_import(ucr, number)
+        recorded = self._planner.recorded(ucr, number)
         # Until a return names its trucks, an officer may still answer that it was cancelled as a mistake.
         if recorded is not None and is_direct_return(recorded) and recorded.get("movements"):
             return
@@ -146,9 +154,11 @@ class ImportPlanner:
         _log.warning("%s: a file is not recorded, because %s", ucr, reason)
 
     def refusal_intents(self, source: Input, ucr: str, number: str, identity: Identity) -> Iterator[Intent]:
+        return self._if_allowed(source, self._planner.after_approval(ucr, number), identity)
+
+    def _if_allowed(self, source: Input, batch: Batch, identity: Identity) -> Iterator[Intent]:
         """Yield what follows the approved refusal of a whole load, if this input may sign it."""
-        steps = plan_approved_refusal(self._recorded_import(ucr, number))
-        intents = [self._intent(identity, ucr, f"refusal {step.event}", step) for step in steps]
+        intents = [self._intent(identity, batch.ucr, f"refusal {step.event}", step) for step in batch.steps]
         if all(intent.kind in source.kinds for intent in intents):
             yield from intents
 
@@ -159,11 +169,11 @@ class ImportPlanner:
         return bool(re_export.citation.numbers) if record is None else record.partner == self._records.authority
 
     def is_return(self, ucr: str, number: object) -> bool:
-        recorded = self._recorded_import(ucr, str(number)) if ucr else None
+        recorded = self._planner.recorded(ucr, str(number)) if ucr else None
         return recorded is not None and is_direct_return(recorded)
 
     def marked_cancellation(self, intent: Intent) -> Intent:
-        recorded = self._recorded_import(intent.subject, str(intent.payload.get("number")))
+        recorded = self._planner.recorded(intent.subject, str(intent.payload.get("number")))
         return replace(intent, payload=cancellation_payload(intent.payload, recorded))
 
     def former_export(self, group: Group) -> str:
@@ -171,7 +181,7 @@ class ImportPlanner:
         ucr = self._links.cancelled_on(group.number)
         if not ucr:
             return ""
-        steps = plan(group, self._recorded_import(ucr, group.number))
+        steps = plan(group, self._planner.recorded(ucr, group.number))
         return "" if any(step.event == "declare_import" for step in steps) else ucr
 
     def unlinked_export(self, group: Group, file: DeclarationFile) -> str:
@@ -191,31 +201,8 @@ class ImportPlanner:
 
     def _cited_export(self, file: DeclarationFile) -> str:
         try:
-            return cited_export(file.citation, self._export_with_number, self._trucks_of)
+            return self._planner.cited_export(file.citation)
         except CitationError as error:
             if error.may_fit_later:
                 raise NotYetError(str(error), declaration_key(error.ucr) if error.ucr else UNLINKED) from error
             raise BadMessageError(str(error)) from error
-
-    def _check_citation(self, file: DeclarationFile, number: str, record: Declaration) -> None:
-        try:
-            export = declaration_view(record)
-            check_citation(file.citation, export, self._export_with_number)
-            check_own_number(file.citation, number, file.procedure.kind, export, self._trucks_of)
-        except CitationError as error:
-            raise BadMessageError(str(error)) from error
-
-    def _export_with_number(self, number: str) -> _View | None:
-        ucr = self._records.ucr_of(number, CITED_COUNTRY)
-        record: Declaration | None = self._records.get(declaration_key(ucr)) if ucr else None
-        return None if record is None or record.partner != self._records.authority else declaration_view(record)
-
-    def _trucks_of(self, ucr: str) -> Iterator[_View]:
-        for mrn in listed_trucks(self._records.get(declaration_key(ucr))):
-            if (record := self._records.get(movement_key(mrn))) is not None:
-                yield movement_view(record)
-
-    def _recorded_import(self, ucr: str, number: str) -> _View | None:
-        record = self._records.get(declaration_key(ucr))
-        imports = [] if record is None else declaration_view(record)["imports"]
-        return next((each for each in imports if each["number"] == number), None)

@@ -20,7 +20,7 @@ from comity._api.connect.inputs.decision_subjects import makes_version, with_sub
 from comity._api.connect.inputs.documents import Decision, Document, Export
 from comity._api.connect.inputs.exports import ExportPlanner, UnchangedFile
 from comity._api.connect.inputs.identity import Identity
-from comity._api.connect.inputs.imports import REFUSED_NUMBER, RELEASE_IMPORT, ImportPlanner, report_skipped_release
+from comity._api.connect.inputs.imports import REFUSED_NUMBER, RELEASE_IMPORT, ImportIntents, report_skipped_release
 from comity._api.connect.links import UNLINKED, DeclarationLink, Links
 from comity._api.documents.inbound.inputs import DeclarationFile, Group, ReceiptFile
 from comity._api.documents.inbound.procedure import APPROVAL_KINDS, undecided
@@ -61,7 +61,7 @@ class Planner:
         self._records = records
         self._links = links
         self._exports = exports
-        self._imports = ImportPlanner(records, links)
+        self._imports = ImportIntents(records, links)
 
     def plan(self, source: Input, document: Document, identity: Identity) -> Plan:
         found = Plan()

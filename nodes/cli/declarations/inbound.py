@@ -2,26 +2,46 @@
 
 import json
 import re
-from collections.abc import Callable
+import sys
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 import click
 
+from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity._api.documents.inbound.figures import has_values
+from comity._api.documents.inbound.inputs import read_groups
+from comity._api.documents.inbound.planner import FileOptions
+from comity._api.documents.inbound.procedure import Result
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import gateway_option, open_client, require_contract_versions, signing_as
+from comity._ledger.paths import is_dir, is_file
+from comity._nodes.cli.connection import (
+    gateway_option,
+    open_client,
+    require_contract_versions,
+    signed_statement,
+    signing_as,
+)
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
+from comity._nodes.cli.declarations.inbound_arguments import typed_number, typed_ucr
 from comity._nodes.cli.declarations.inbound_comparison import compare
 from comity._nodes.cli.declarations.inbound_freeing import free
-from comity._nodes.cli.declarations.inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
+from comity._nodes.cli.declarations.inbound_recorder import Dialogue, Recorder, Recording, StepResult
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
-from comity._nodes.cli.offline import read_policy, stop
-from comity._nodes.exit_status import EXIT_USAGE
+from comity._nodes.cli.offline import read_policy, read_small_file, stop
+from comity._nodes.cli.sending import send_one
+from comity._nodes.cli.text import printable_line
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+
+_MAX_FILES = 10_000
+_FAILURES = {Result.UNKNOWN_CODE, Result.UNKNOWN_DECLARATION, Result.CONFLICT, Result.REJECTED}
 
 
 @click.group(cls=OrderedGroup)
@@ -65,12 +85,63 @@ def _item_numbers(text: str) -> set[int]:
     return numbers
 
 
-def _finish(recorder: Recorder, as_json: bool) -> None:
+def _input_files(paths: Iterable[Path]) -> Iterator[InputFile]:
+    """Read the named files, and the XML files of the named folders."""
+    files: list[Path] = []
+    for path in paths:
+        is_folder = is_dir(path)
+        files += sorted(e for e in path.iterdir() if e.suffix.lower() == ".xml" and is_file(e)) if is_folder else [path]
+    if len(files) > _MAX_FILES:
+        stop(f"too many files: expected at most {_MAX_FILES}, got {len(files)}", EXIT_USAGE)
+    if not files:
+        click.echo("there is no XML file in the folder", err=True)
+    return (InputFile(read_small_file(path, MAX_FILE_BYTES), str(path)) for path in files)
+
+
+def _show(step: StepResult) -> None:
+    about = "" if not step.ucr else f" [{step.number} of {step.ucr}]" if step.file else f" [export {step.ucr}]"
+    click.echo(printable_line(f"{step.file or step.number}: {step.result.replace('_', ' ')}: {step.detail}{about}"))
+
+
+def _warn(warning: str) -> None:
+    click.echo(printable_line(f"warning: {warning}"), err=True)
+
+
+def _has_terminal() -> bool:
+    return sys.stdin is not None and sys.stdin.isatty()
+
+
+def _ask(question: str) -> bool | None:
+    return click.confirm(question, default=None, err=True) if _has_terminal() else None
+
+
+@contextmanager
+def _recorder(
+    gateway: str, signer: str, key: KeyLocation, as_json: bool, policy: bytes | None = None, *, dry_run: bool = False
+) -> Iterator[Recorder]:
+    """Yield a recorder, then print its report and exit."""
+    with open_client(gateway, signer, key) as client:
+        require_contract_versions(client, "declaration.declare_import")
+        private = private_key(key)
+
+        def send(kind: str, ucr: str, payload: dict[Any, Any]) -> str:
+            statement = signed_statement(private, kind, signer, ucr, payload, client=client)
+            send_one(client, statement.raw)
+            return statement.id_hex
+
+        dialogue = Dialogue() if as_json else Dialogue(_show, _warn, _ask)
+        recorder = Recorder(client, None if dry_run else send, dialogue, policy)
+        yield recorder
+    _print(recorder.recording, as_json)
+    results = {each.result for each in recorder.recording.results}
+    raise SystemExit(EXIT_FAILED if results & _FAILURES else EXIT_UNAVAILABLE if Result.WAITING in results else EXIT_OK)
+
+
+def _print(recording: Recording, as_json: bool) -> None:
     if as_json:
-        report = {"results": recorder.results, "questions": recorder.questions, "warnings": recorder.warnings}
-        click.echo(json.dumps(report, indent=2, ensure_ascii=False))
+        click.echo(json.dumps(asdict(recording), indent=2, ensure_ascii=False))
         return
-    for question in recorder.questions:
+    for question in recording.questions:
         click.echo(question, err=True)
 
 
@@ -125,7 +196,8 @@ def record(
     if items is not None and not ucr:
         raise click.UsageError("--items needs --ucr, the export that these items belong to")
     chosen = set() if items is None else _item_numbers(items)
-    groups = read_groups(files, code_tables(tables_path), number, without_values=without_values, items=chosen)
+    reading = ReadOptions(code_tables(tables_path))
+    groups = read_groups(_input_files(files), reading, number, without_values=without_values, items=chosen)
     numbers = [group.number for group in groups if group.decides]
     if ucr and len(numbers) > 1:
         stop(f"--ucr: expected the files of one import declaration, got {', '.join(numbers[:5])}", EXIT_USAGE)
@@ -134,16 +206,13 @@ def record(
         if needs_sealing and policy_path is None and not dry_run:
             stop(f"{declaration.name}: give --policy to seal its values, or use --without-values", EXIT_USAGE)
     policy = None if policy_path is None else read_policy(policy_path)
-    with open_client(gateway, signer, key) as client:
-        require_contract_versions(client, "declaration.declare_import")
-        recorder = Recorder(client, private_key(key), signer, policy=policy, dry_run=dry_run, quiet=as_json)
+    options = FileOptions(amend, is_supervised=True, ucr=ucr, version=export_version, is_shared=bool(chosen))
+    with _recorder(gateway, signer, key, as_json, policy, dry_run=dry_run) as recorder:
         try:
-            for group in groups:
-                recorder.record_files(group, ucr, amend=amend, version=export_version, is_shared=bool(chosen))
-            recorder.collect_questions()
-        finally:
-            _finish(recorder, as_json)
-    raise SystemExit(exit_status(recorder.results))
+            recorder.record_files(groups, options)
+        except BaseException:
+            _print(recorder.recording, as_json)  # the earlier files stay recorded
+            raise
 
 
 def _by_hand(
@@ -162,13 +231,8 @@ def _by_hand(
         name: value for name, value in fields.items() if value not in (None, "")
     }
     ucr = typed_ucr(ucr)
-    with open_client(gateway, signer, key) as client:
-        require_contract_versions(client, "declaration.declare_import")
-        recorder = Recorder(client, private_key(key), signer, quiet=as_json)
+    with _recorder(gateway, signer, key, as_json) as recorder:
         recorder.record_event(event, payload, ucr, is_latest=is_latest, frees=frees)
-        recorder.collect_questions()
-    _finish(recorder, as_json)
-    raise SystemExit(exit_status(recorder.results))
 
 
 @inbound.command()

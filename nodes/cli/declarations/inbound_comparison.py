@@ -25,7 +25,7 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
-from comity._nodes.cli.declarations.inbound_recorder import typed_ucr
+from comity._nodes.cli.declarations.inbound_arguments import typed_ucr
 from comity._nodes.cli.keys import read_pem
 from comity._nodes.cli.text import kilograms, printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE

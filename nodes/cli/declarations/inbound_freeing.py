@@ -17,7 +17,7 @@ from comity._nodes.cli.connection import (
     signed_statement,
     signing_as,
 )
-from comity._nodes.cli.declarations.inbound_recorder import typed_ucr
+from comity._nodes.cli.declarations.inbound_arguments import typed_ucr
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop

@@ -6,7 +6,6 @@ from typing import Any
 from comity._api.documents.inbound.procedure import Step, is_direct_return, plan_refused_trucks
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.procedure_marks import UNKNOWN
-from comity._nodes.cli.next_commands import read_task
 
 _View = Mapping[str, Any]
 
@@ -47,9 +46,9 @@ def open_questions(export: _View, tasks: Sequence[_View] = ()) -> Iterator[str]:
     for declared in all_imports(export):
         if "question" in declared:
             yield "\n  ".join(_question_lines(export["ucr"], declared))
-    for task in (task for task in map(read_task, tasks) if task.code == "objection"):
+    for task in (task for task in tasks if task["code"] == "objection"):
         yield (
-            f"Trucks of {export['ucr']} are in doubt, because {task.detail}. Do any have those goods?\n"
+            f"Trucks of {export['ucr']} are in doubt, because {task['detail']}. Do any have those goods?\n"
             "  Name those in a refusal, with `comity inbound cancel` or `comity inbound assign`.\n"
             f"  Then free the others: comity inbound free {export['ucr']}"
         )
@@ -57,13 +56,13 @@ def open_questions(export: _View, tasks: Sequence[_View] = ()) -> Iterator[str]:
 
 def conflict_questions(described: _View) -> Iterator[str]:
     """Yield the questions about contradicting figures and decisions, if the export has those tasks."""
-    for number in (task.about for task in map(read_task, described["tasks"]) if task.code == "shared_import_differs"):
+    for number in (task["about"] for task in described["tasks"] if task["code"] == "shared_import_differs"):
         yield (
             f"{number} covers other exports, which `comity find {number}` lists. Does this decision concern them?\n"
             "  yes: repeat it for each of them, with --ucr\n"
             "  no:  add a remark that quotes the import's number, with `comity declaration note`"
         )
-    if any(read_task(task).code == "import_conflict" for task in described["tasks"]):
+    if any(task["code"] == "import_conflict" for task in described["tasks"]):
         ucr = described["record"]["ucr"]
         yield (
             f"The imports' figures contradict {ucr}, so its routine clearance waits. Are the figures right?\n"

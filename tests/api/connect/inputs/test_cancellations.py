@@ -114,7 +114,7 @@ def test_a_release_decision_that_is_skipped_is_logged(office, caplog, event, fie
 
 
 def test_the_connectors_own_failure_quotes_no_value(office, monkeypatch):
-    monkeypatch.setattr("comity._api.connect.inputs.imports.plan", lambda *_, **__: int("8745.00 USD"))
+    monkeypatch.setattr("comity._api.documents.inbound.planner.plan", lambda *_, **__: int("8745.00 USD"))
     office.send(receipt("P"))
     (reason,) = office.dead.values()
     assert "ValueError" in reason

@@ -170,7 +170,7 @@ def test_without_a_terminal_a_second_list_warns_of_the_truck_that_it_frees(refus
 @pytest.mark.parametrize(("answer", "verdicts"), [(True, ["yes", "no"]), (False, ["no", "no"])])
 def test_at_a_terminal_it_asks_first(refused, monkeypatch, answer, verdicts):
     asked = []
-    monkeypatch.setattr("comity._nodes.cli.declarations.inbound_recorder._has_terminal", lambda: True)
+    monkeypatch.setattr("comity._nodes.cli.declarations.inbound._has_terminal", lambda: True)
     monkeypatch.setattr("click.confirm", lambda question, **_: asked.append(question) or answer)
     inbound("assign", NUMBER, refused.trucks[1])
     assert ([refused.trucks[0] in each for each in asked], refused.verdicts()) == ([True], verdicts)

@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 import pytest
 
-from comity._nodes.cli.declarations import inbound, inbound_recorder
+from comity._nodes.cli.declarations import inbound
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, results, run
 from tests.support.commands import run_command
 from tests.support.formats.decmessage import EXAMPLES, NUMBER
@@ -136,7 +136,7 @@ def test_a_script_that_names_a_refused_truck_frees_nobody_and_is_told_how_to(lot
 
 @pytest.mark.parametrize(("typed", "verdict"), [(True, "yes"), (False, "no")])
 def test_an_officer_at_a_terminal_is_asked(lot, monkeypatch, typed, verdict):
-    monkeypatch.setattr(inbound_recorder, "_has_terminal", lambda: True)
+    monkeypatch.setattr(inbound, "_has_terminal", lambda: True)
     monkeypatch.setattr(click, "confirm", lambda *_, **__: typed)
     lot.declare(2, "control")
     run("assign", number(2), lot.trucks[0], "--ucr", lot.ucr)
