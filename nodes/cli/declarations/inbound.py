@@ -11,6 +11,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.inbound.recorder import Dialogue, Recorder, Recording, StepResult
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity._api.documents.inbound.figures import has_values
 from comity._api.documents.inbound.inputs import read_groups
@@ -31,7 +32,6 @@ from comity._nodes.cli.declarations.code_tables import code_tables, tables_optio
 from comity._nodes.cli.declarations.inbound_arguments import typed_number, typed_ucr
 from comity._nodes.cli.declarations.inbound_comparison import compare
 from comity._nodes.cli.declarations.inbound_freeing import free
-from comity._nodes.cli.declarations.inbound_recorder import Dialogue, Recorder, Recording, StepResult
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key

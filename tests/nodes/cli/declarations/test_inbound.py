@@ -33,7 +33,7 @@ def client(tmp_path, monkeypatch):
         found.submit(tales.signed(1, (f"declaration.{event}", who, payload), c.UCR).raw, "final")
     for module in ("inbound", "inbound_comparison"):
         monkeypatch.setattr(f"comity._nodes.cli.declarations.{module}.open_client", lambda *_: nullcontext(found))
-    monkeypatch.setattr("comity._nodes.cli.declarations.inbound_recorder.proven_envelope_keys", lambda *_: PUBLIC)
+    monkeypatch.setattr("comity._api.client.inbound.recorder.proven_envelope_keys", lambda *_: PUBLIC)
     monkeypatch.setattr("comity._nodes.cli.declarations.inbound.read_policy", lambda _: b"policy")
     monkeypatch.chdir(tmp_path)
     run_command("keys", "new", "key")

@@ -18,14 +18,7 @@ from comity._api.documents.inbound.procedure import (
     Step,
     plan_event,
 )
-from comity._api.runtime.failures import RefusedError, UsageError
-from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.newest import MAX_MOVEMENTS_NAMED
-from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.proofs.certificate_check import time_text_ms
-from comity._contracts.reference.advice import advice_of
-from comity._ledger.errors import LedgerError
-from comity._nodes.cli.declarations.inbound_questions import (
+from comity._api.documents.inbound.questions import (
     answer_steps,
     conflict_questions,
     freeing_question,
@@ -33,6 +26,13 @@ from comity._nodes.cli.declarations.inbound_questions import (
     procedure_questions,
     refused_among,
 )
+from comity._api.runtime.failures import RefusedError, UsageError
+from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.newest import MAX_MOVEMENTS_NAMED
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.proofs.certificate_check import time_text_ms
+from comity._contracts.reference.advice import advice_of
+from comity._ledger.errors import LedgerError
 
 _View = Mapping[str, Any]
 
