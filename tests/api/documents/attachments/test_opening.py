@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity._api.client.inbound.comparison import _LocalComparison
 from comity._api.connect.content import ContentOpener
 from comity._api.connect.errors import BadMessageError
 from comity._api.documents.attachments.opening import open_sealed
@@ -13,7 +14,6 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import sign_statement
 from comity._nodes.cli.declarations.export_draft import content_from_gateway
-from comity._nodes.cli.declarations.inbound_comparison import _LocalComparison
 from comity._nodes.cli.files.envelope import _open_locally, envelope_open
 from tests.support.commands import run_command
 from tests.support.tables.log import KEYS, SECRET_NAME, UCR, built, lodged, rows, sealed_for
@@ -83,7 +83,7 @@ def test_envelope_show_says_that_texts_are_sealed_as_the_gateway_does(items):
 @every_size
 def test_the_comparison_uses_only_the_files_of_its_subject(items, monkeypatch):
     monkeypatch.setattr(
-        "comity._nodes.cli.declarations.inbound_comparison.comparison_report",
+        "comity._api.client.inbound.comparison.comparison_report",
         lambda ucr, version, content, imports, reason: SimpleNamespace(content=content, reason=reason),
     )
     assert _LocalComparison(Gateway(items, UCR), UCR, KEY).report().content["consignee"] == SECRET_NAME
