@@ -12,7 +12,7 @@ from comity._api.client.errors import NotFound, ProblemError
 from comity._api.documents.attachments.opening import open_sealed
 from comity._api.documents.formats.already_lodged import Candidate, Search, lodged_files
 from comity._api.documents.formats.importing import ImportResult
-from comity._api.documents.formats.wco.importer import LODGE
+from comity._api.documents.formats.preparing import LODGE
 from comity._api.protocol.payload_json import payload_from_json
 from comity._contracts.declaration.commitments import parse_openings
 from comity._contracts.declaration.private_fields import COMMITMENTS, reveal

@@ -1,4 +1,4 @@
-"""Reads a payload from JSON data, where {"hex": "00ff"} stands for bytes."""
+"""Converts a payload to and from JSON data, where {"hex": "00ff"} stands for bytes."""
 
 from typing import Any
 
@@ -22,4 +22,15 @@ def payload_from_json(value: Any, field: str = "") -> Any:
         raise ValueError(f"{field}: {MINOR_UNITS_EXPECTED}")
     if isinstance(value, float):
         raise ValueError(f"expected integers only, got {value}")
+    return value
+
+
+def as_json(value: Any) -> Any:
+    """Convert a payload to JSON values, with bytes in the form that `comity sign` reads."""
+    if isinstance(value, bytes):
+        return {HEX_FIELD: value.hex()}
+    if isinstance(value, dict):
+        return {name: as_json(member) for name, member in value.items()}
+    if isinstance(value, list | tuple):
+        return [as_json(member) for member in value]
     return value

@@ -11,8 +11,7 @@ from comity._api.documents.formats.control_totals import control_totals
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
 from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.preparing import Draft, PreparedDraft, Source, prepare
-from comity._api.documents.formats.wco.importer import AMEND, LODGE
+from comity._api.documents.formats.preparing import AMEND, LODGE, Draft, PreparedDraft, Source, prepare
 from comity._api.messages import Message, message_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._contracts.declaration.private_fields import COMMITMENTS

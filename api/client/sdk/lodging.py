@@ -59,10 +59,9 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.lodging import readable_hashes, seal_prepared
-from comity._api.documents.formats.preparing import WCO, prepare
+from comity._api.documents.formats.preparing import LODGE, WCO, prepare
 from comity._api.documents.formats.questions import with_answers
 from comity._api.documents.formats.ucr import secret_of
-from comity._api.documents.formats.wco.importer import LODGE
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import Statement

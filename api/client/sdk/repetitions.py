@@ -14,7 +14,7 @@ from comity._api.client.sdk.lodging_folder import saved_file_hashes, saved_openi
 from comity._api.documents.formats.already_lodged import Candidate, changes, compare_files
 from comity._api.documents.formats.importing import ImportResult
 from comity._api.documents.formats.lodging import differences
-from comity._api.documents.formats.wco.importer import AMEND, LODGE
+from comity._api.documents.formats.preparing import AMEND, LODGE
 from comity._contracts.declaration.commitments import parse_openings
 from comity._contracts.declaration.private_fields import COMMITMENTS, reveal
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED

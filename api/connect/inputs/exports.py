@@ -30,7 +30,7 @@ from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
 from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.wco.importer import AMEND, LODGE
+from comity._api.documents.formats.preparing import AMEND, LODGE
 from comity._contracts.declaration.record import REJECTED, Content, Declaration
 from comity._contracts.kernel.machine import SYSTEM
 from comity._ledger.tlog.entry import Genesis

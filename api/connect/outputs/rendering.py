@@ -59,8 +59,8 @@ from comity._api.documents.formats.exporting import check_profiles, export_draft
 from comity._api.documents.formats.interface import DeclarationDraft, WriteOptions
 from comity._api.documents.formats.profile_file import load_profiles
 from comity._api.documents.formats.profiles.profile import Profile
-from comity._api.documents.formats.wco.importer import as_json
 from comity._api.documents.inbound.versions import version_reference
+from comity._api.protocol.payload_json import as_json
 from comity._contracts.catalogue import read_record
 from comity._contracts.escort.record import DISCHARGED
 from comity._contracts.proofs.assessment.certificate import assess_certificate

@@ -38,7 +38,7 @@ from comity._api.documents.formats.interface import Format, InputFile, ReadOptio
 from comity._api.documents.formats.matching import only_unit
 from comity._api.documents.formats.model import Declaration, Document
 from comity._api.documents.formats.overrides import apply_overrides
-from comity._api.documents.formats.preparing import WCO, Draft, PreparedDraft, Source, prepare
+from comity._api.documents.formats.preparing import AMEND, LODGE, WCO, Draft, PreparedDraft, Source, prepare
 from comity._api.documents.formats.questions import Question
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.to_content import ContentBuilder, filled
@@ -46,6 +46,7 @@ from comity._api.documents.formats.ucr import derived_ucrs, invoice_ucrs, keyed_
 from comity._api.documents.formats.wco import importer as wco
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import Message, message_json, message_of, plain
+from comity._api.protocol.payload_json import as_json
 from comity._contracts.declaration.goods_list import fold_if_large
 from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.identify import require_canonical
@@ -140,7 +141,7 @@ class ImportResult:
                 "warning_messages": [message_json(warning) for warning in warnings],
                 "kind": self.kind,
                 "subject": self.subject or None,
-                "payload": wco.as_json(self.payload),
+                "payload": as_json(self.payload),
                 "commercial": list(self.sealed_by_default),
                 "seal_all": self.source.seals_all,
                 "uninvoiced_items": sorted(self.source.uninvoiced_items),
@@ -194,10 +195,8 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     builder = ContentBuilder(report, options.read.tables)
     date = declaration.date and declaration.date.isoformat()
     content = builder.build(declaration) | {"original": filled(format=found.name, number=declaration.number, date=date)}
-    kind = wco.AMEND if options.amendment_reason else wco.LODGE
-    payload: dict[str, Any] = (
-        {"reason": options.amendment_reason} if kind == wco.AMEND else _sides(declaration, options)
-    )
+    kind = AMEND if options.amendment_reason else LODGE
+    payload: dict[str, Any] = {"reason": options.amendment_reason} if kind == AMEND else _sides(declaration, options)
     payload["content"] = content
     _lay_over(payload, options.fields, builder, report)
     source = Source(found.name, builder.field_namer(), repeats_sealed_texts=report.cites_sealed_texts)

@@ -67,6 +67,8 @@ from comity._contracts.declaration.sealed_field_rules import sealed_field_kinds
 
 WCO = "wco"
 LODGE = "declaration.lodge"
+AMEND = "declaration.request_amendment"
+INVALIDATE = "declaration.request_invalidation"
 _TEXTS_OF_GOODS = ("goods/description", "goods/specification")
 # A declaration's record, as `declaration_view` and a gateway give it.
 Record = Mapping[str, Any]

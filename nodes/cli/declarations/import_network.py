@@ -10,7 +10,7 @@ from comity._api.client.errors import NotFound
 from comity._api.client.lodged import authority_countries, find_lodged, original_file
 from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.importing import ImportResult
-from comity._api.documents.formats.wco.importer import LODGE
+from comity._api.documents.formats.preparing import LODGE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import connect, open_client, require_contract_versions

@@ -25,10 +25,11 @@ from comity._api.documents.formats.errors import FormatError, MissingExtraError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile
 from comity._api.documents.formats.lodging import Lodgement, seal_prepared
-from comity._api.documents.formats.preparing import WCO, PreparedDraft, prepare
-from comity._api.documents.formats.wco.importer import AMEND, LODGE, as_json, unused_file_problems
+from comity._api.documents.formats.preparing import AMEND, LODGE, WCO, PreparedDraft, prepare
+from comity._api.documents.formats.wco.importer import unused_file_problems
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import message_json
+from comity._api.protocol.payload_json import as_json
 from comity._contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity._contracts.declaration.newest import SEALED_GROUPS
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED

@@ -27,6 +27,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from comity._api.documents.formats.draft_problems import content_problems, term_problems
+from comity._api.documents.formats.preparing import AMEND, INVALIDATE, LODGE
 from comity._api.documents.formats.wco import field_locations
 from comity._api.documents.formats.wco.content import ContentReader, Payload, checked_identifier
 from comity._api.documents.formats.wco.import_report import Leaf, Problem, ValueTracker
@@ -39,6 +40,7 @@ from comity._api.documents.formats.wco.xml_reader import (
     read_document,
 )
 from comity._api.messages import Message, message_of, plain
+from comity._api.protocol.payload_json import as_json
 from comity._contracts.declaration.goods_list import fold_if_large
 from comity._contracts.declaration.newest import GOODS_ITEM
 from comity._contracts.declaration.private_fields import every_private_field
@@ -53,9 +55,6 @@ UCR_TYPE = "DCR"  # declaration unique consignment reference
 REASON_TYPE = "AES"
 ITEM_SECTION = "68A"  # the pointer code for a GovernmentAgencyGoodsItem
 
-LODGE = "declaration.lodge"
-AMEND = "declaration.request_amendment"
-INVALIDATE = "declaration.request_invalidation"
 _KIND_OF_FUNCTION = {"9": LODGE, "4": AMEND, "5": AMEND}
 _KIND_OF_REQUEST = {"INV": INVALIDATE, "COR": AMEND}
 REQUEST_FUNCTION = "13"
@@ -123,17 +122,6 @@ class WcoImportResult:
                 "elements": [leaf.as_dict() for leaf in self.leaves],
             }
         )
-
-
-def as_json(value: Any) -> Any:
-    """Convert a payload to JSON values, with bytes in the form that `comity sign` reads."""
-    if isinstance(value, bytes):
-        return {"hex": value.hex()}
-    if isinstance(value, dict):
-        return {name: as_json(member) for name, member in value.items()}
-    if isinstance(value, list | tuple):
-        return [as_json(member) for member in value]
-    return value
 
 
 def unused_file_problems(files: Collection[str], used: Collection[str]) -> list[Problem]:

@@ -21,7 +21,6 @@ from comity._api.documents.formats.draft_problems import MAX_FORM_PROBLEMS
 from comity._api.documents.formats.lodging import Lodgement, seal_prepared
 from comity._api.documents.formats.preparing import LODGE, Draft, PreparedDraft, Record, Source, prepare
 from comity._api.documents.formats.report import Problem as FormProblem
-from comity._api.documents.formats.wco.importer import as_json
 from comity._api.documents.inbound.figures import seal_figures
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
@@ -40,7 +39,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.gateway.routes.subjects import check_sees_declaration
 from comity._api.messages import Message, message_json, message_of
-from comity._api.protocol.payload_json import payload_from_json
+from comity._api.protocol.payload_json import as_json, payload_from_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
 from comity._contracts.declaration.commitments import commitments_of, encode_openings, parse_openings

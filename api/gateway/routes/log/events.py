@@ -9,7 +9,6 @@ from typing import Annotated
 from fastapi import APIRouter, Depends, Header, Query, Request
 from fastapi.responses import StreamingResponse
 
-from comity._api.documents.formats.wco.importer import as_json
 from comity._api.gateway.access.capacity import client_of
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway, StreamEvent
@@ -18,6 +17,7 @@ from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity._api.gateway.routes.log.ending_events import ending_events, first_possible_ending
 from comity._api.gateway.routes.log.verdict_events import verdict_events
+from comity._api.protocol.payload_json import as_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.kernel.schema import PayloadError

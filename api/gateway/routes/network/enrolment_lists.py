@@ -17,7 +17,6 @@ from comity._api.documents.formats.enrolment_list import (
 )
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
-from comity._api.documents.formats.wco.importer import as_json
 from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.records import CodedMessage, Model
 from comity._api.gateway.queries import fetch_corridor
@@ -33,6 +32,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.gateway.routes.csv_encoding import CsvEncoding
 from comity._api.messages import Message, located, message_json
+from comity._api.protocol.payload_json import as_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.registry.record import decode_participant, key_index_key, participant_key
 from comity._contracts.registry.views import participant_view
