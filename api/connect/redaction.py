@@ -40,8 +40,6 @@ def refusal_text(error: FormatError) -> str:
 
 
 def _redacted(message: Message) -> Message:
-    if message.code == "xml.malformed":  # the parser quotes text that it has taken for a tag
-        return Message(message.code, detail=_HIDDEN)
     return Message(message.code, **{name: _parameter(name, value) for name, value in message.params.items()})
 
 
@@ -50,6 +48,6 @@ def _parameter(name: str, value: object) -> object:
         return _redacted(value)
     if isinstance(value, list | tuple):
         return type(value)(_parameter(name, each) for each in value)
-    if name == "detail":
+    if name in ("detail", "hint"):
         return without_values(str(value))
     return value if name in _SHOWN_PARAMETERS else _HIDDEN

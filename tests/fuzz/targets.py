@@ -14,8 +14,6 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.exporting import export_draft, format_names
 from comity._api.documents.formats.importing import ImportOptions, import_file
 from comity._api.documents.formats.interface import InputFile, WriteOptions
-from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
-from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.protocol.problems import Problem
 from comity._api.protocol.tokens import parse_token
 from comity._contracts.declaration.commitments import SALT_BYTES, Opening, encode_openings, parse_openings
@@ -37,6 +35,7 @@ from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
 from tests.corpus.formats import FORMATS, Format
 from tests.corpus.mutations import mutations
 from tests.fuzz.devices import DEVICE_TARGETS
+from tests.support.formats.wco import import_wco
 from tests.support.ledger import corridor
 from tests.support.paths import ROOT
 
@@ -188,5 +187,5 @@ TARGETS: tuple[Target, ...] = (
     Target("token", _token_seeds, lambda data: parse_token(data.decode("latin-1")), (Problem,), 2048),
     Target("by-hand", _written_seeds, _written, (), 4096),
     Target("r055", _r055_seeds, _import_and_export, (FormatError,), 32 * 1024),
-    Target("wco", _wco_seeds, lambda data: import_declaration(data, WcoImportOptions()), (XmlRefused,), 32 * 1024),
+    Target("wco", _wco_seeds, lambda data: import_wco(data, ImportOptions()), (FormatError,), 32 * 1024),
 )

@@ -1,18 +1,16 @@
 """Reads a declaration's content from a dictionary or any file, for the command line and the SDK alike."""
 
 from collections.abc import Mapping
-from dataclasses import replace
 from typing import Any
 
 from comity._api.client.sdk.fields import refuse_missing
 from comity._api.client.typed_identifiers import with_canonical_identifiers
-from comity._api.documents.formats import registry
 from comity._api.documents.formats.control_totals import control_totals
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
 from comity._api.documents.formats.interface import InputFile
 from comity._api.documents.formats.preparing import AMEND, LODGE, Draft, PreparedDraft, Source, prepare
-from comity._api.messages import Message, message_of
+from comity._api.messages import message_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.kernel.schema import PayloadError
@@ -26,17 +24,7 @@ def import_source(file: InputFile, options: ImportOptions) -> ImportResult:
     """Import a file as `import_file` does, or a dictionary that is saved as JSON. Raises FormatError."""
     if file.name.lower().endswith(".json") and not options.format:
         return _import_json(file, options)
-    if not (options.amendment_reason and registry.is_wco(file)):
-        return import_file(file, options)
-    # The file is read as a lodging, which needs two sides. An amendment takes only its content.
-    as_lodging = replace(
-        options, amendment_reason="", home=options.home or "home", partner=options.partner or "partner"
-    )
-    result = import_file(file, as_lodging)
-    if result.ready and "content" not in result.payload:
-        raise FormatError("bad_option", Message("import.wco_options"), found="WCO XML")
-    payload = {"reason": options.amendment_reason, "content": result.payload.get("content", {})}
-    return replace(result, kind=AMEND, payload=payload)
+    return import_file(file, options)
 
 
 def _import_json(file: InputFile, options: ImportOptions) -> ImportResult:

@@ -161,8 +161,6 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
             return [_json_decision(source, data)]
         if registry.receipt_form(file):
             return list(read_input(file, ReadOptions(tables)))
-        if registry.is_wco(file):
-            return [Export(file)]
         if source.paths and xml.looks_like_xml(data) and not _is_declaration(file):
             root = xml.parse(data, Report())
             return [_mapped_decision(source, {name: _xml_value(root, path) for name, path in source.paths.items()})]

@@ -161,7 +161,7 @@ class ExportPlanner:
             result = import_file(file, replace(options, read=read_options(source, self._tables)))
         except FormatError as error:
             raise BadMessageError(refusal_text(error)) from error
-        if not result.ready and result.fits:
+        if not result.ready:
             raise BadMessageError(f"{problems_text(result.problems)}. `comity import --report` shows the whole report")
         return result
 

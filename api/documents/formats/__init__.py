@@ -1,14 +1,14 @@
 """Customs data formats, one folder each.
 
-`r055`, `decmessage` and `tabular` (spreadsheets) share one model of a declaration. `wco` imports WCO XML without that
-model, and exports notifications. `sps` reads and writes sanitary certificates, and `epcis` exports movements. With one
-model, a new country needs one folder, and not a converter for each pair. Conversion stays outside the contracts, so
-formats and code tables can change without an upgrade. Each input value is reported as not carried until a reader uses
-it, so nothing is dropped silently.
+`r055`, `r048`, `decmessage`, `wco` and `tabular` (spreadsheets) read into one model of a declaration. `wco` also
+exports notifications. `sps` reads and writes sanitary certificates, and `epcis` exports movements. With one model, a
+new country needs one folder, and not a converter for each pair. Conversion stays outside the contracts, so formats and
+code tables can change without an upgrade. Each input value is reported as not carried until a reader uses it, so
+nothing is dropped silently.
 
 To add a declaration format, add a folder whose `__init__.py` defines `FORMAT`, an `interface.Format`. `registry` finds
 it there on first use, so other modules import it only inside their functions. Importing such a folder must not import
-lxml or openpyxl: WCO XML is imported without the extra `formats`.
+lxml or openpyxl: XML and CSV are imported without the extra `formats`.
 `r055` is the example to follow. The console asks the gateway for the formats. CONTRIBUTING.md says how to add a field.
 
     importing   a file to a payload and a report; `ucr` derives its subject

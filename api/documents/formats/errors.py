@@ -15,7 +15,8 @@ class FormatError(ValueError):
     """A file is refused. `code` is stable, `found` names the file's format, and `where` the element, line or cell.
 
     Codes: `unknown_format`, `unsupported_format`, `unsupported_version`, `malformed`, `encoding`, `doctype`,
-    `too_large`, `too_deep`, `too_many`, `bad_table`, `bad_option`, `missing_extra`.
+    `too_large`, `too_deep`, `too_many`, `bad_table`, `bad_option`, `missing_extra`. Of WCO XML also `not_wco`,
+    `namespace`, `instruction`, `mixed` and `schema`.
     """
 
     def __init__(self, code: str, message: Message, *, found: str = "", where: str = "") -> None:

@@ -26,25 +26,24 @@ the reason, or a *fault*. A very long report is cut: it keeps faults and values 
 import hashlib
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
-from typing import Any, Protocol
+from typing import Any
 
 from comity._api.documents.formats import registry
 from comity._api.documents.formats.combining import combine
 from comity._api.documents.formats.control_totals import ControlTotal, control_totals, stated_totals
 from comity._api.documents.formats.crossing.cited import cited_goods
 from comity._api.documents.formats.crossing.differences import warn_of_differences, warn_of_other_home
+from comity._api.documents.formats.draft_problems import term_problems
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import Format, InputFile, ReadOptions
 from comity._api.documents.formats.matching import only_unit
 from comity._api.documents.formats.model import Declaration, Document
-from comity._api.documents.formats.overrides import apply_overrides
-from comity._api.documents.formats.preparing import AMEND, LODGE, WCO, Draft, PreparedDraft, Source, prepare
+from comity._api.documents.formats.overrides import apply_overrides, override_payload
+from comity._api.documents.formats.preparing import AMEND, LODGE, Draft, PreparedDraft, Source, prepare
 from comity._api.documents.formats.questions import Question
-from comity._api.documents.formats.report import Report
+from comity._api.documents.formats.report import Problem, Report, Request, Value, ValueDisposition
 from comity._api.documents.formats.to_content import ContentBuilder, filled
 from comity._api.documents.formats.ucr import derived_ucrs, invoice_ucrs, keyed_ucrs
-from comity._api.documents.formats.wco import importer as wco
-from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import Message, message_json, message_of, plain
 from comity._api.protocol.payload_json import as_json
 from comity._contracts.declaration.goods_list import fold_if_large
@@ -53,13 +52,8 @@ from comity._contracts.kernel.identify import require_canonical
 
 MAX_REPORTED_VALUES = 100_000
 MAX_REPORTED_FINDINGS = 1_000  # of each: problems, warnings and notes
-_RANKS = {"fault": 0, "not carried": 1, "nowhere": 1}
-
-
-class Entry(Protocol):
-    """A problem or a value of a report. WCO's importer and the national formats each have their own."""
-
-    def as_dict(self) -> dict[str, Any]: ...
+_REPLACED = "replaced by a value that was given with the import"
+_RANKS = {ValueDisposition.FAULT: 0, ValueDisposition.NOT_CARRIED: 1}
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,10 +65,8 @@ class ImportOptions:
     partner: str = ""
     carrier: str = ""
     ucr: str = ""
-    overrides: Mapping[str, str] = field(default_factory=dict)  # by field of the model; not for WCO
-    fields: Mapping[str, Any] = field(
-        default_factory=dict
-    )  # laid over the payload, as `wco.importer.WcoImportOptions` says
+    overrides: Mapping[str, str] = field(default_factory=dict)  # by field of the model
+    fields: Mapping[str, Any] = field(default_factory=dict)  # laid over the payload by `override_payload`
     documents: Mapping[str, bytes] = field(default_factory=dict)  # SHA-256 of files, by NUMBER or KIND/NUMBER
     with_others: bool = False  # some of `documents` may belong to other files of the same run
     goods: Sequence[InputFile] = ()  # goods lists that complete the file
@@ -97,15 +89,14 @@ class ImportResult:
     payload: dict[str, Any]
     sealed_by_default: tuple[str, ...]
     warnings: tuple[str, ...]
-    problems: tuple[Entry, ...]
+    problems: tuple[Problem, ...]
     notes: tuple[str, ...]
     counts: Mapping[str, int]
-    values: Sequence[Entry]
+    values: Sequence[Value]
     number: str = ""  # the customs number that the file has
     earlier_subjects: tuple[str, ...] = ()  # under which an earlier file of this declaration would have been lodged
     used_documents: frozenset[str] = frozenset()
     escort: Mapping[str, Any] = field(default_factory=dict)
-    fits: bool = True  # false if the only problem is its size, which sealing may solve
     totals: tuple[ControlTotal, ...] = ()
     # Of spreadsheets: the doubts, the tables as they were read, and for each file the answers that are worth saving.
     questions: tuple[Question, ...] = ()
@@ -166,22 +157,20 @@ def _layout(mapping: Mapping[str, Any]) -> dict[str, Any]:
     return {"id": layout_id(mapping), "answers": answers_of(mapping)}
 
 
-def _most_important(values: Sequence[Entry], limit: int) -> Sequence[Entry]:
+def _most_important(values: Sequence[Value], limit: int) -> Sequence[Value]:
     """Return at most `limit` values, in the order of the file: faults first, then what was not carried."""
     if len(values) <= limit:
         return values
-    ranks = [_RANKS.get(getattr(value, "fate", ""), len(_RANKS)) for value in values]
+    ranks = [_RANKS.get(value.fate, len(_RANKS)) for value in values]
     return [values[at] for at in sorted(sorted(range(len(values)), key=ranks.__getitem__)[:limit])]
 
 
 def format_names() -> list[str]:
-    return [WCO, *registry.formats()]
+    return list(registry.formats())
 
 
 def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     """Import one file. Raises FormatError if it cannot be read; anything else that is wrong is among the problems."""
-    if options.format == WCO or (not options.format and registry.is_wco(file)):
-        return _import_wco(file, options)
     report = Report()
     cited = [cited_goods(raw, options.read.previous, report) for raw in options.cites]
     found, declaration, own_documents = _read_files(file, options, report)
@@ -193,23 +182,19 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         setattr(headless, name, [])
     subject, *earlier = _subjects(declaration, headless, found.goods_only, options, report)
     builder = ContentBuilder(report, options.read.tables)
-    date = declaration.date and declaration.date.isoformat()
-    content = builder.build(declaration) | {"original": filled(format=found.name, number=declaration.number, date=date)}
-    kind = AMEND if options.amendment_reason else LODGE
-    payload: dict[str, Any] = {"reason": options.amendment_reason} if kind == AMEND else _sides(declaration, options)
-    payload["content"] = content
+    request = _request(found, options, report)
+    payload = _sides(declaration, options) if request.kind == LODGE else filled(reason=request.reason)
+    if request.kind in (LODGE, AMEND):
+        payload["content"] = builder.build(declaration)
+    # A message's content has never named its source. If it did now, a file that is sent again would count as changed.
+    if report.request is None:
+        date = declaration.date and declaration.date.isoformat()
+        payload["content"]["original"] = filled(format=found.name, number=declaration.number, date=date)
     _lay_over(payload, options.fields, builder, report)
-    source = Source(found.name, builder.field_namer(), repeats_sealed_texts=report.cites_sealed_texts)
-    prepared = prepare(Draft(kind, subject, payload, source), None)
-    builder.report_problems(content, prepared.content_problems)
-    for problem in prepared.term_problems:
-        if problem.field != "sub":  # `_subjects` has reported it
-            report.problem(problem.message, problem.field)
-    for warning in prepared.warnings:
-        report.warn(warning)
-    _note_goods_list(subject, content, report)
+    source = Source(found.name, builder.field_namer(), frozenset(report.uninvoiced_items), report.cites_sealed_texts)
+    prepared = _check(Draft(request.kind, subject, payload, source), builder, report)
     _check_transit_direction(declaration, options.authorities.get(payload.get("partner", ""), ""), report)
-    if report.arrivals and not report.problems:
+    if report.arrivals and not report.problems and "content" in payload:
         country = (
             options.authorities.get(payload.get("home", "")) or declaration.country or declaration.dispatch_country
         )
@@ -220,7 +205,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         report.warn(Message("import.nothing_cited"))
     return ImportResult(
         format=found.name,
-        kind=kind,
+        kind=request.kind,
         subject=subject,
         payload=payload,
         sealed_by_default=() if report.problems else prepared.sealed_fields,
@@ -232,13 +217,46 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         number=declaration.number,
         earlier_subjects=tuple(earlier),
         used_documents=used,
-        totals=control_totals(payload["content"], report.stated_totals),
+        escort=report.escort,
+        totals=control_totals(payload.get("content"), report.stated_totals),
         questions=tuple(report.questions),
         sheets=tuple(report.sheets),
         mappings_to_save=tuple(report.mappings_to_save),
         file_sha256=hashlib.sha256(file.data).digest(),
         source=source,
     )
+
+
+def _request(found: Format, options: ImportOptions, report: Report) -> Request:
+    """Return what to ask for: an amendment if the user says so, else what the file says, else a lodging."""
+    stated = report.request or Request(LODGE)
+    if not options.amendment_reason or not stated.kind:
+        return stated
+    if stated.kind not in (LODGE, AMEND):
+        raise FormatError("bad_option", Message("import.invalidation_as_amendment"), found=found.title)
+    report.discard(["reason"], _REPLACED)
+    return Request(AMEND, options.amendment_reason)
+
+
+def _check(draft: Draft, builder: ContentBuilder, report: Report) -> PreparedDraft:
+    """Report what the checks of every draft find, at the values that it came from."""
+    reported = {"sub", *(each.field for each in report.problems if each.field)}  # `_subjects` has checked the subject
+    if draft.kind in (LODGE, AMEND):
+        prepared = prepare(draft, None)
+        builder.report_problems(draft.payload["content"], prepared.content_problems)
+    else:
+        of_terms = term_problems(draft.kind, draft.subject, draft.payload) if draft.kind else ()
+        prepared = PreparedDraft(draft, term_problems=tuple(of_terms))
+    for problem in prepared.term_problems:
+        if problem.field not in reported:
+            report.problem(problem.message, problem.field)
+    for warning in prepared.warnings:
+        report.warn(warning)
+    if not report.problems and draft.kind in (LODGE, AMEND):
+        goods = fold_if_large(draft.subject, draft.payload["content"], bytes)[1]
+        if goods is not None:
+            report.note(f"the {len(goods.items)} items do not fit a statement, and travel beside it in a goods list")
+    return prepared
 
 
 def _read_files(file: InputFile, options: ImportOptions, report: Report) -> tuple[Format, Declaration, list[Document]]:
@@ -281,48 +299,6 @@ def _lodging_countries(options: ImportOptions, report: Report) -> Sequence[str]:
     return options.read.countries or arrived or list(options.authorities.values())
 
 
-def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
-    if options.overrides or options.goods or options.amendment_reason or options.cites:
-        message = Message("import.wco_options")
-        raise FormatError("bad_option", message, found="WCO XML")
-    given = wco.WcoImportOptions(
-        options.home,
-        options.partner,
-        options.carrier,
-        options.ucr,
-        options.fields,
-        options.documents,
-        options.with_others,
-    )
-    try:
-        imported = wco.import_declaration(file.data, given)
-    except XmlRefused as error:
-        raise FormatError(error.code, message_of(error)) from error
-    source = Source(WCO, uninvoiced_items=imported.uninvoiced_items)
-    draft = Draft(imported.kind, imported.subject, imported.payload, source)
-    # The importer has reported the same problems, with the elements that they are in.
-    prepared = prepare(draft, None) if "content" in imported.payload else PreparedDraft(draft)
-    return ImportResult(
-        format=WCO,
-        kind=imported.kind,
-        subject=imported.subject,
-        payload=imported.payload,
-        sealed_by_default=prepared.sealed_fields,
-        warnings=(*imported.warnings, *prepared.warnings),
-        problems=imported.problems,
-        notes=imported.notes,
-        counts=imported.counts,
-        values=imported.leaves,
-        number=imported.number,
-        used_documents=imported.used_files,
-        escort=imported.escort,
-        fits=imported.fits,
-        # A WCO message's totals go into the payload as they are, unless the user has replaced them.
-        totals=control_totals(imported.payload.get("content"), {} if options.fields else None),
-        source=source,
-    )
-
-
 def _add_goods(declaration: Declaration, report: Report, file: InputFile, options: ReadOptions) -> None:
     name, list_report = file.name or "the goods list", Report()
     try:
@@ -359,6 +335,8 @@ def _subjects(
     declaration: Declaration, headless: Declaration, is_sheet: bool, options: ImportOptions, report: Report
 ) -> tuple[str, ...]:
     given = options.ucr or declaration.ucr
+    if not given and report.request is not None:
+        return ("",)  # the reader has reported why
     if not given:
         if options.amendment_reason and not (declaration.number or options.finds_amended):
             report.problem(Message("import.no_ucr_to_amend"), "subject")
@@ -370,9 +348,10 @@ def _subjects(
             return keyed_ucrs(unkeyed, headless, options.ucr_secret)
         report.note("do not lodge under this UCR, which can be guessed: an import with a key derives a private one")
         return unkeyed
+    report.discard(["subject"], _REPLACED)  # a reader that returns a UCR has no problem with it
     if declaration.ucr not in ("", given):
         report.note("ucr: given with the import")
-        report.discard(["ucr"], "replaced by a value that was given with the import")
+        report.discard(["ucr"], _REPLACED)
     try:
         return (require_canonical(parse_ucr, given),)
     except IdentifierError as error:
@@ -402,15 +381,10 @@ def _lay_over(payload: dict[str, Any], fields: Mapping[str, Any], builder: Conte
     if not isinstance(fields.get("content", {}), dict):
         raise FormatError("bad_option", Message("import.not_map"), where="--fields: content")
     try:
-        wco.apply_overrides(payload, fields, "", names)
+        override_payload(payload, fields, "", names)
     except LookupError as error:
         report.problem(message_of(error.args[0]))
     for name in names:
         report.note(f"{name}: given with the import")
     replaced = [builder.model_name(name) for name in names]
-    report.discard(replaced, "replaced by a value that was given with the import")
-
-
-def _note_goods_list(subject: str, content: dict[str, Any], report: Report) -> None:
-    if not report.problems and (goods := fold_if_large(subject, content, bytes)[1]) is not None:
-        report.note(f"the {len(goods.items)} items do not fit a statement, and travel beside it in a goods list")
+    report.discard(replaced, _REPLACED)

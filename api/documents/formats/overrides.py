@@ -147,3 +147,24 @@ _PARSERS: dict[Any, Callable[[str], Any]] = {
     list[str]: _list,
     list[Vehicle]: lambda text: [Vehicle(each) for each in _list(text)],
 }
+
+
+def override_payload(under: Any, over: Mapping[str, Any], path: str, fields: list[str]) -> None:
+    """Apply `--fields` in place, and append their paths to `fields`. Raises LookupError for a missing item.
+
+    Maps are merged key by key, and anything else is replaced. To change single entries of a list, give a map keyed by
+    their numbers, from 1.
+    """
+    for name, value in over.items():
+        if isinstance(under, list):
+            position = int(name) - 1 if name.isascii() and name.isdigit() and len(name) <= 4 else -1
+            if not 0 <= position < len(under) or not isinstance(value, dict):
+                raise LookupError(Message("wco.given_item", path=path, name=name, count=len(under)))
+            override_payload(under[position], value, f"{path}[{position}]", fields)
+            continue
+        inner = f"{path}.{name}" if path else name
+        if isinstance(value, dict) and isinstance(under.get(name), dict | list):
+            override_payload(under[name], value, inner, fields)
+        else:
+            under[name] = value
+            fields.append(inner)

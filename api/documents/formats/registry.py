@@ -2,7 +2,7 @@
 
 ## Formats
 
-`comity import` detects the format of a file from its content. It needs the extra `formats`, except for WCO XML and CSV.
+`comity import` detects the format of a file from its content. Workbooks and drafts need the extra `formats`.
 
 | format | what it is | import | export |
 | --- | --- | --- | --- |
@@ -35,9 +35,8 @@ from comity._api.documents.formats.interface import (
 )
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
-from comity._api.documents.formats.wco.xml_reader import XmlRefused, read_document
-from comity._api.documents.formats.xml import looks_like_xml
-from comity._api.messages import Message, message_of
+from comity._api.documents.formats.xml import looks_like_xml, parse
+from comity._api.messages import Message
 from comity._contracts.kernel.identify import canonical
 from comity._ledger.parsing.xml_encoding import markup_of
 
@@ -98,11 +97,6 @@ def typed_number(country: str, text: str) -> str:
     return next(filter(None, spellings), text)
 
 
-def is_wco(file: InputFile) -> bool:
-    """Whether a file is WCO XML, which `api.documents.formats.wco` reads."""
-    return any(namespace.startswith("urn:wco:datamodel:") for namespace, _ in file.xml_outline[:1])
-
-
 def detect(file: InputFile) -> Format:
     """Return the format of a file, or raise a FormatError that says what the file is instead."""
     _check_size(file)
@@ -112,7 +106,7 @@ def detect(file: InputFile) -> Format:
     for each in formats().values():
         if each.detect(file):
             return each
-    expected = Message("import.known_formats", titles=("WCO XML", *(each.title for each in formats().values())))
+    expected = Message("import.known_formats", titles=tuple(each.title for each in formats().values()))
     known = [_UNSUPPORTED_XML[name] for _, name in file.xml_outline if name in _UNSUPPORTED_XML]
     known += [what for start, what in _UNSUPPORTED_BYTES.items() if file.data.startswith(start)]
     if known:
@@ -125,12 +119,13 @@ def detect(file: InputFile) -> Format:
             if namespace
             else Message("import.xml_root", name=name[:60])
         )
-        raise FormatError("unknown_format", expected, found="WCO XML" if is_wco(file) else found)
+        raise FormatError("unknown_format", expected, found=found)
     if looks_like_xml(file.data):
         try:
-            read_document(file.data)  # only to learn what is wrong, which this reader can tell without lxml
-        except XmlRefused as error:
-            raise FormatError(error.code, message_of(error), found="XML") from error
+            parse(file.data, Report())  # only to learn what is wrong
+        except FormatError as error:
+            error.found = "XML"
+            raise
     message = Message("import.text_as_utf8", expected=expected)
     raise FormatError("unknown_format", message, found=Message("import.unknown_format"))
 

@@ -11,7 +11,7 @@ import enum
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
@@ -58,6 +58,22 @@ class Problem:
             {"field": self.field, "path": self.path, "line": self.line, "message": self.message}
             | message_json(self.message)
         )
+
+
+@dataclass(frozen=True, slots=True)
+class Vocabulary:
+    """The words in which a report says what became of its values."""
+
+    words: Sequence[str] = tuple(each.value for each in ValueDisposition)
+    word_for: Callable[[Value], str] = lambda value: value.fate.value
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """What a file asks for. `kind` is that of the statement, or is empty if the file names an unknown one."""
+
+    kind: str
+    reason: str = ""
 
 
 class Value:
@@ -137,7 +153,7 @@ class Value:
 
     def as_dict(self) -> dict[str, Any]:
         shown = self.text if len(self.text) <= MAX_SHOWN_CHARS else self.text[: MAX_SHOWN_CHARS - 1] + "…"
-        entry = {"path": self.path, "line": self.line, "value": shown, "fate": self.fate.value}
+        entry = {"path": self.path, "line": self.line, "value": shown, "fate": self.report.vocabulary.word_for(self)}
         return entry | {name: text for name, text in (("to", self.to), ("why", self.why)) if text}
 
 
@@ -148,6 +164,11 @@ class Report:
         self.values: list[Value] = []
         self.questions: list[Question] = []
         self.stated_totals: dict[str, str] = {}  # what the file itself gives for the whole, to show
+        self.vocabulary = Vocabulary()
+        # Of a message that says what it asks for. It also names its UCR, so none is derived.
+        self.request: Request | None = None
+        self.escort: dict[str, Any] = {}  # seals, transport and itinerary, for planning the movement
+        self.uninvoiced_items: set[int] = set()  # the positions of those whose value is only statistical
         # The rest is filled in for spreadsheets only.
         self.is_goods_list = False
         self.doubts: list[Question] = []  # about the layout, which one confirmation settles
@@ -260,8 +281,8 @@ class Report:
         self._notes |= other._notes
 
     def counts(self) -> dict[str, int]:
-        counted = Counter(value.fate for value in self.values)
-        return {fate.value: counted[fate] for fate in ValueDisposition}
+        counted = Counter(map(self.vocabulary.word_for, self.values))
+        return {word: counted[word] for word in self.vocabulary.words}
 
 
 def parent_field(field: str) -> str:

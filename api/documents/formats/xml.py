@@ -1,18 +1,20 @@
 """Reads untrusted XML into elements that record how they were used.
 
-Any encoding that `ledger.parsing.xml_encoding` knows is accepted. A document type declaration is refused before lxml
-sees the file, so no entity is expanded and nothing is fetched. The limits below are checked while parsing. Comments and
-processing instructions are ignored. Elements are looked up by local name, because namespaces change with each version
-of a format and some systems omit them.
+Any encoding that `ledger.parsing.xml_encoding` knows is accepted. A document type declaration is refused before
+anything in it takes effect, so no entity is expanded and nothing is fetched. The limits below are checked while
+parsing. Malformed XML is never repaired, because a guess could change what is declared. Elements are looked up by local
+name, because namespaces change with each version of a format and some systems omit them.
+
+The parser is Python's expat, so the light install can read XML.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import suppress
-from typing import Any
+from dataclasses import dataclass, field
 from xml.parsers import expat
 
-from comity._api.documents.formats.errors import FormatError, require
+from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.model import MAX_ITEMS
 from comity._api.documents.formats.report import Report, Value
 from comity._api.messages import Message
@@ -26,13 +28,14 @@ MAX_ATTRIBUTES = 32  # of one element
 MAX_NAME_CHARS = 100
 MAX_PATH_CHARS = 400
 MAX_TEXT_CHARS = 65_536  # of one value; signatures and certificates are the longest
-# lxml builds a whole start tag before it reports it, which takes 40 times its size if it is all attributes.
+# The parser builds a whole start tag before it reports it, which takes many times its size if it is all attributes.
 MAX_RUN_BYTES = 512 * 1024
 
 _LONG_RUN = re.compile(rb"<[^<]{%d}" % MAX_RUN_BYTES)
+# The parser copies a namespace into the name of each attribute that has its prefix, before it reports the tag.
+_LONG_NAMESPACE = re.compile(rb"""\sxmlns[^\s=]*+\s*+=\s*+(?:"[^"]{%d}|'[^']{%d})""" % ((MAX_PATH_CHARS,) * 2))
 _OUTLINE_BYTES = 256 * 1024
 _OUTLINE_DEPTH = 5
-_CHUNK_BYTES = 64 * 1024
 _XML_DECLARATION = re.compile(rb"\A\s*<\?xml\s[^>]*\?>")
 # Possessive, so that an unterminated comment cannot cause backtracking.
 _DOCTYPE = re.compile(rb"(?:\s++|<\?(?>.*?\?>)|<!--(?>.*?-->))*+<!DOCTYPE", re.DOTALL)
@@ -106,51 +109,20 @@ class Element(Value):
         return absent
 
 
-def parse(data: bytes, report: Report, *, item: str = "") -> Element:
+def parse(data: bytes, report: Report, *, item: str = "", namespaces: Collection[str] = ()) -> Element:
     """Parse a document, register its values in the report, and return the root. Raises FormatError.
 
-    `item` is the name of the element of a goods item. Parsing stops at the first one beyond the limit.
+    `item` is the name of the element of a goods item. Parsing stops at the first one beyond the limit. With
+    `namespaces`, the document may have only elements of these, no processing instruction and no mixed content.
     """
-    etree = require("lxml.etree")
-    document = _utf8(data)
-    parser = etree.XMLPullParser(
-        events=("start", "end"),
-        encoding="utf-8",
-        resolve_entities=False,
-        load_dtd=False,
-        no_network=True,
-        remove_comments=True,
-        remove_pis=True,
-    )
-    builder = _TreeBuilder(report, item)
-    try:
-        for start in range(0, len(document), _CHUNK_BYTES):
-            parser.feed(document[start : start + _CHUNK_BYTES])
-            builder.consume(parser.read_events())
-        parser.close()
-        builder.consume(parser.read_events())
-    except _TooManyItems as error:
-        got = sum(1 for _ in re.finditer(rb"<(?:[\w.-]{1,99}+:)?%b[\s/>]" % item.encode(), document))
-        message = Message("import.too_many_items", limit=MAX_ITEMS, got=max(got, MAX_ITEMS + 1))
-        raise _refusal("too_many", message, error.args[0]) from None
-    except etree.XMLSyntaxError as error:
-        # Our limits are below libxml2's, whose advice is to raise them. What was read so far may already exceed one.
-        with suppress(_TooManyItems):
-            builder.consume(parser.read_events())
-        detail = re.sub(r", line \d+, column \d+.*", "", error.msg or "", flags=re.DOTALL).strip()
-        raise FormatError(
-            "malformed",
-            Message("xml.malformed", detail=f"{detail:.200}"),
-            where=Message("import.line", line=error.lineno),
-        ) from error
-    root = builder.roots[0]
+    root = _TreeBuilder(to_utf8(data), report, item, namespaces).build()
     _assign_paths(root)
     report.values.extend(root.values())
     return root
 
 
 def outline(data: bytes) -> tuple[tuple[str, str], ...]:
-    """Return namespace and name of the outermost elements at the start of a file. Needs no lxml and never raises."""
+    """Return namespace and name of the outermost elements at the start of a file. Never raises."""
     # Names are ASCII in every format here, so a wrong encoding must not prevent detection: `parse` reports it.
     text = markup_of(data[:_OUTLINE_BYTES]).encode("ascii", "replace")
     text = _XML_DECLARATION.sub(b"", text)
@@ -182,7 +154,8 @@ def looks_like_xml(data: bytes) -> bool:
     return markup_of(data[:1024]).lstrip().startswith("<")
 
 
-def _utf8(data: bytes) -> bytes:
+def to_utf8(data: bytes) -> bytes:
+    """Return a document in UTF-8, without its XML declaration. Raises FormatError."""
     if len(data) > MAX_XML_BYTES:
         raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_XML_BYTES, got=len(data)))
     try:
@@ -191,15 +164,15 @@ def _utf8(data: bytes) -> bytes:
         raise FormatError(
             "encoding",
             Message("import.unreadable_text", detail=error.message),
-            where=Message("import.line", line=error.line) if error.line else "",
+            where=_position(error.line, error.column or 1) if error.line else "",
         ) from error
-    # The declaration may name another encoding, or follow blank lines. Its line breaks stay, to keep line numbers.
-    document = document.decode().lstrip("\ufeff").encode()  # lxml would skip a second byte order mark
-    document = _XML_DECLARATION.sub(lambda found: b"\n" * found[0].count(b"\n"), document)
+    # The declaration may name another encoding, or follow blank lines. Blanks replace it, to keep positions.
+    document = document.decode().lstrip("\ufeff").encode()  # some editors add a second byte order mark
+    document = _XML_DECLARATION.sub(lambda found: re.sub(rb"[^\n]", b" ", found[0]), document)
     if not document.strip():
         raise FormatError("malformed", Message("import.empty_file"))
-    if _DOCTYPE.match(document):
-        raise FormatError("doctype", Message("xml.doctype"))
+    if _LONG_NAMESPACE.search(document):
+        raise FormatError("too_large", Message("xml.long_name", limit=MAX_NAME_CHARS))
     if long_run := _LONG_RUN.search(document):
         line = document.count(b"\n", 0, long_run.start()) + 1
         message = Message("xml.long_run", limit=MAX_RUN_BYTES)
@@ -207,71 +180,113 @@ def _utf8(data: bytes) -> bytes:
     return document
 
 
-class _TooManyItems(Exception):
-    """Its argument is the first item beyond the limit."""
+@dataclass(slots=True)
+class _OpenElement:
+    line: int
+    attributes: tuple[Element, ...] = ()
+    children: list[Element] = field(default_factory=list)
+    texts: list[str] = field(default_factory=list)
 
 
 class _TreeBuilder:
-    """Turns lxml's events into Elements, within the limits, and frees lxml's own tree as it goes."""
+    """Turns expat's callbacks into Elements, within the limits."""
 
-    def __init__(self, report: Report, item: str) -> None:
-        self.roots: list[Element] = []
-        self._item, self._items = item, 0
+    def __init__(self, document: bytes, report: Report, item: str, namespaces: Collection[str]) -> None:
+        self._document = document
         self._report = report
-        self._open: list[list[Element]] = [self.roots]
+        self._item, self._items = item, 0
+        self._namespaces = namespaces
+        self._open = [_OpenElement(0)]  # the first stands for the document
         self._nodes = 0
         self._names: dict[str, tuple[str, str]] = {}
+        self._parser = expat.ParserCreate("UTF-8", " ")
 
-    def consume(self, events: Iterator[tuple[str, Any]]) -> None:
-        for event, node in events:
-            if event == "start":
-                self._start(node)
-            else:
-                self._end(node)
+    def build(self) -> Element:
+        parser = self._parser
+        parser.buffer_text = True
+        parser.StartDoctypeDeclHandler = self._doctype
+        parser.ProcessingInstructionHandler = self._instruction
+        parser.StartElementHandler, parser.EndElementHandler = self._start, self._end
+        parser.CharacterDataHandler = lambda text: self._open[-1].texts.append(text)
+        try:
+            parser.Parse(self._document, True)  # in one call: expat would scan a split token again with every chunk
+        except expat.ExpatError as error:
+            hint = _open_comment(self._document, parser.ErrorByteIndex)
+            message = Message("xml.malformed", detail=expat.ErrorString(error.code), hint=hint)
+            raise FormatError("malformed", message, where=_position(error.lineno, error.offset + 1)) from error
+        return self._open[0].children[0]
 
-    def _start(self, node: Any) -> None:
-        attributes = len(node.attrib)
-        self._nodes += 1 + attributes
-        if attributes > MAX_ATTRIBUTES:
-            raise _refusal("too_many", Message("xml.too_many_attributes", limit=MAX_ATTRIBUTES), node)
+    def _refusal(self, code: str, message: Message) -> FormatError:
+        where = _position(self._parser.CurrentLineNumber, self._parser.CurrentColumnNumber + 1)
+        return FormatError(code, message, where=where)
+
+    def _doctype(self, *_: object) -> None:
+        raise self._refusal("doctype", Message("xml.doctype"))
+
+    def _instruction(self, target: str, _data: str) -> None:
+        if self._namespaces:
+            raise self._refusal("instruction", Message("xml.instruction", got=repr(target[:40])))
+
+    def _start(self, tag: str, attributes: dict[str, str]) -> None:
+        namespace, name = self._split(tag)
+        self._nodes += 1 + len(attributes)
+        self._items += name == self._item
+        if self._namespaces and namespace not in self._namespaces:
+            message = Message("xml.namespace", got=repr(name[:40]), namespace=f"{namespace!r:.120}")
+            raise self._refusal("namespace", message)
+        if len(attributes) > MAX_ATTRIBUTES:
+            raise self._refusal("too_many", Message("xml.too_many_attributes", limit=MAX_ATTRIBUTES))
         if self._nodes > MAX_NODES:
-            raise _refusal("too_many", Message("xml.too_many_nodes", limit=MAX_NODES), node)
+            raise self._refusal("too_many", Message("xml.too_many_nodes", limit=MAX_NODES))
         if len(self._open) > MAX_DEPTH:
-            raise _refusal("too_deep", Message("xml.too_deep", limit=MAX_DEPTH), node)
-        self._open.append([])
-
-    def _end(self, node: Any) -> None:
-        children = self._open.pop()
-        # Text between child elements is kept, so that the report shows it.
-        text = " ".join((node.text or "", *(child.tail or "" for child in node))) if children else node.text or ""
-        element = self._element(node, node.tag, text)
-        element.children = children
-        self._items += element.name == self._item
+            raise self._refusal("too_deep", Message("xml.too_deep", limit=MAX_DEPTH))
         if self._items > MAX_ITEMS:
-            raise _TooManyItems(node)
-        if attributes := node.items():
-            element.attributes = tuple(self._element(node, name, value) for name, value in attributes)
-        self._open[-1].append(element)
-        node.clear(keep_tail=True)
+            got = sum(1 for _ in re.finditer(rb"<(?:[\w.-]{1,99}+:)?%b[\s/>]" % name.encode(), self._document))
+            raise self._refusal(
+                "too_many", Message("import.too_many_items", limit=MAX_ITEMS, got=max(got, self._items))
+            )
+        line = self._parser.CurrentLineNumber
+        self._open[-1].texts.append(" ")
+        self._open.append(_OpenElement(line, tuple(self._element(*each, line) for each in attributes.items())))
 
-    def _element(self, node: Any, tag: str, text: str) -> Element:
+    def _end(self, tag: str) -> None:
+        opened = self._open.pop()
+        # Text between child elements is kept, so that the report shows it.
+        element = self._element(tag, "".join(opened.texts), opened.line)
+        if self._namespaces and opened.children and element.text:
+            raise self._refusal("mixed", Message("xml.mixed", name=element.name, got=repr(element.text[:40])))
+        element.attributes, element.children = opened.attributes, opened.children
+        self._open[-1].children.append(element)
+
+    def _split(self, tag: str) -> tuple[str, str]:
+        """Return the namespace and the local name. Elements of the same name share these strings."""
         if tag not in self._names:
-            if len(tag) > MAX_PATH_CHARS or len(tag.rpartition("}")[2]) > MAX_NAME_CHARS:
-                raise _refusal("too_large", Message("xml.long_name", limit=MAX_NAME_CHARS), node)
-            namespace, _, name = tag.removeprefix("{").rpartition("}")
+            namespace, _, name = tag.rpartition(" ")
+            if len(tag) > MAX_PATH_CHARS or len(name) > MAX_NAME_CHARS:
+                raise self._refusal("too_large", Message("xml.long_name", limit=MAX_NAME_CHARS))
             self._names[tag] = namespace, name
-        namespace, name = self._names[tag]
+        return self._names[tag]
+
+    def _element(self, tag: str, text: str, line: int) -> Element:
+        namespace, name = self._split(tag)
         text = text.strip()
         if len(text) > MAX_TEXT_CHARS:
-            raise _refusal("too_large", Message("xml.long_text", limit=MAX_TEXT_CHARS, name=name), node)
+            raise self._refusal("too_large", Message("xml.long_text", limit=MAX_TEXT_CHARS, name=name))
         if _MISDECODED.search(text):
-            message = Message("xml.wrong_encoding", name=name, text=f"{text!r:.40}")
-            raise _refusal("encoding", message, node)
-        return Element(self._report, name, node.sourceline or 0, text, namespace)
+            raise self._refusal("encoding", Message("xml.wrong_encoding", name=name, text=f"{text!r:.40}"))
+        return Element(self._report, name, line, text, namespace)
 
 
-def _refusal(code: str, message: Message, node: Any) -> FormatError:
-    return FormatError(code, message, where=Message("import.line", line=node.sourceline))
+def _position(line: int, column: int) -> Message:
+    return Message("import.line_column", line=line, column=column)
+
+
+def _open_comment(document: bytes, at: int) -> str:
+    """Return a hint if the error is inside a comment, which usually was closed with `>` instead of `-->`."""
+    start = document.find(b"<!--")
+    while start >= 0 and (end := document.find(b"-->", start, at)) >= 0:
+        start = document.find(b"<!--", end, at)
+    return Message("xml.open_comment", line=document.count(b"\n", 0, start) + 1) if 0 <= start < at else ""
 
 
 def _assign_paths(root: Element) -> None:

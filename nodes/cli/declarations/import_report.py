@@ -115,8 +115,8 @@ def _problem(problem: dict[str, Any], document_format: str) -> str:
     elif field == "items[*].hs":
         option = "--answer 'codes.PRODUCT=CODE'" if document_format == "tabular" else "--set 'items[0].hs=CODE'"
         advice = f"; give each product its own, as in {option}"
-    elif document_format != "wco" and not where and field != "items" and problem.get("code") in _MISSING:
+    elif not where and field != "items" and problem.get("code") in _MISSING:
         advice = f"; give --set '{field}=...'"
-    elif document_format != "wco" and "containers[" in field:
+    elif "containers[" in field:
         advice = f"; correct or clear the list with --set '{field.rpartition('[')[0]}=...'"
     return f"  problem: {where}{f'{field}: ' if field else ''}{problem['message']}{advice}"

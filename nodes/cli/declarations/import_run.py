@@ -26,9 +26,8 @@ from comity._api.documents.formats.importing import ImportOptions, ImportResult
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile
 from comity._api.documents.formats.lodging import Lodgement, seal_prepared
 from comity._api.documents.formats.preparing import AMEND, LODGE, WCO, PreparedDraft, prepare
-from comity._api.documents.formats.wco.importer import unused_file_problems
-from comity._api.documents.formats.wco.xml_reader import XmlRefused
-from comity._api.messages import message_json
+from comity._api.documents.formats.report import Problem
+from comity._api.messages import Message, message_json
 from comity._api.protocol.payload_json import as_json
 from comity._contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity._contracts.declaration.newest import SEALED_GROUPS
@@ -96,7 +95,7 @@ def read_job(file: Path, goods: tuple[Path, ...], options: ImportOptions, schema
             _validate(schemas, raw, result.format)
     except MissingExtraError as error:
         stop(f"{file}: {error}", EXIT_UNAVAILABLE)
-    except (FormatError, XmlRefused) as error:
+    except FormatError as error:
         if error.code in ("bad_option", "bad_table"):
             stop(f"{file}: {error}", EXIT_USAGE)
         message = with_encoding_advice(error)
@@ -119,7 +118,8 @@ def finish_reports(jobs: list[ImportJob], options: ImportOptions) -> None:
     """Fill in the reports. A given document that no file declares is a problem of each, unless one was refused."""
     results = [job.result for job in jobs if job.result is not None]
     used = frozenset().union(*(result.used_documents for result in results))
-    unused = unused_file_problems(options.documents, used) if options.with_others and len(results) == len(jobs) else []
+    names = options.documents.keys() - used if options.with_others and len(results) == len(jobs) else ()
+    unused = [Problem(Message("wco.undeclared_document", name=name), "content.documents") for name in sorted(names)]
     for job in jobs:
         if job.result is not None:
             job.result = replace(job.result, problems=(*job.result.problems, *unused))
@@ -333,8 +333,7 @@ def remove_unsigned_output(job: ImportJob, folder: Path) -> None:
 def output_files(job: ImportJob) -> dict[str, bytes]:
     """Return what is written for a job, by the suffix of the file's name."""
     files = {REPORT_SUFFIX: json_bytes(job.report)}
-    # A payload that is only too large may fit once it is sealed.
-    if job.result is not None and (job.result.ready or not job.result.fits):
+    if job.result is not None and job.result.ready:
         files[PAYLOAD_SUFFIX] = json_bytes(job.report["payload"])
     if job.statement is not None and job.lodgement is not None:
         files[STATEMENT_SUFFIX] = job.statement.raw

@@ -1,6 +1,6 @@
 """The command `comity import`: turns declarations and goods lists into signed statements, and reports on every value.
 
-It works offline; only `--submit` needs a gateway. WCO XML needs only the light install.
+It works offline; only `--submit` needs a gateway. XML and CSV need only the light install.
 
 Only a payload that is ready is signed. Prices and personal details are never signed readably without `--open`.
 """
@@ -117,7 +117,7 @@ class _Arguments:
     multiple=True,
     metavar="FIELD=VALUE",
     help="Supply or correct a field, named as in the report: consignor.name=..., items[0].hs=100199. "
-    "items[*].origin=CN fills every item that lacks it. Repeat for each. Not for WCO XML.",
+    "items[*].origin=CN fills every item that lacks it. Repeat for each.",
 )
 @click.option(
     "--fields",

@@ -1,7 +1,10 @@
 """A small sample WCO declaration (grain from Kazakhstan to China) that tests modify to make invalid ones."""
 
+from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
+from comity._api.documents.formats.interface import InputFile
 from tests.support.plugins.policy import REFERENCE_DATA
 
+SIDES = ImportOptions(home="kz-kgd", partner="cn-gacc")
 DATA = REFERENCE_DATA / "wco"
 SAMPLES = sorted(DATA.glob("TT_EX*.xml"))
 # One of the published samples closes a comment with `>`, and so is no XML. Mended as its author must have meant it.
@@ -67,3 +70,7 @@ def request(type_code: str, inside: str) -> bytes:
         f"{ROOT}{HEAD}<Declaration><FunctionCode>13</FunctionCode><ID>19GBCKKCQSXV2FGVA8</ID>"
         f"<TypeCode>{type_code}</TypeCode>{inside}</Declaration></md:MetaData>"
     ).encode()
+
+
+def import_wco(raw: bytes, options: ImportOptions = SIDES) -> ImportResult:
+    return import_file(InputFile(raw), options)

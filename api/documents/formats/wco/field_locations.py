@@ -4,6 +4,8 @@ All paths of the same rank must have the same value. A lower rank is used only i
 collects the values of all its paths, without duplicates.
 """
 
+from comity._api.documents.formats.xml import Element
+
 ITEM = "GoodsShipment/GovernmentAgencyGoodsItem"
 CONSIGNMENT = "GoodsShipment/Consignment"
 
@@ -40,6 +42,17 @@ CONTAINERS = (f"{CONSIGNMENT}/TransportEquipment", f"{ITEM}/Commodity/TransportE
 DOCUMENTS = ("AdditionalDocument", "GoodsShipment/AdditionalDocument", f"{ITEM}/AdditionalDocument")
 
 # These elements may repeat. Any other element on these paths may appear only once.
-REPEATABLE_ELEMENTS = frozenset(
+_REPEATABLE_ELEMENTS = frozenset(
     ("GovernmentAgencyGoodsItem", "ConsignmentItem", "TransportEquipment", "AdditionalDocument", "PreviousDocument")
 )
+
+
+def elements_at(parent: Element, path: str) -> list[Element]:
+    """Return all elements at a path, in document order. One that must not repeat, but does, is a problem."""
+    found = [parent]
+    for name in path.split("/"):
+        if name in _REPEATABLE_ELEMENTS:
+            found = [child for element in found for child in element.find_all(name)]
+        else:
+            found = [child for element in found if (child := element.find(name))]
+    return found

@@ -1,7 +1,7 @@
 """Validates a WCO document against the operator's own XML Schemas (extra `wco`: lxml).
 
 The schemas, and everything that they import, come from the given folder. Any other location, or a web address, is an
-error and is never fetched. `api.documents.formats.wco.xml_reader` has read the document first, so it has no DTD.
+error and is never fetched. `reader` has read the document first, so it has no DTD.
 """
 
 from pathlib import Path
@@ -10,7 +10,8 @@ from urllib.parse import quote, unquote
 
 from lxml import etree
 
-from comity._api.documents.formats.wco.xml_reader import XmlRefused, utf8_of
+from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.xml import to_utf8
 from comity._api.messages import Message
 from comity._ledger.paths import descendants, is_file
 
@@ -83,8 +84,8 @@ class SchemaValidator:
         self._schemas: dict[tuple[str, ...], etree.XMLSchema] = {}
 
     def check(self, raw: bytes) -> None:
-        """Validate a document. Raises XmlRefused with the first errors and their lines."""
-        root = etree.fromstring(utf8_of(raw), _parser(self._folder, encoding="utf-8"))
+        """Validate a document. Raises FormatError with the first errors and their lines."""
+        root = etree.fromstring(to_utf8(raw), _parser(self._folder, encoding="utf-8"))
         namespaces = tuple(
             dict.fromkeys(etree.QName(e).namespace or "" for e in (root, *root) if isinstance(e.tag, str))
         )
@@ -92,7 +93,7 @@ class SchemaValidator:
         if schema.validate(root):
             return
         errors = [f"line {error.line}: {error.message}" for error in schema.error_log][:MAX_SHOWN_ERRORS]
-        raise XmlRefused("schema", Message("wco.invalid", errors="; ".join(errors)))
+        raise FormatError("schema", Message("wco.invalid", errors="; ".join(errors)))
 
     def _schema(self, namespaces: tuple[str, ...]) -> etree.XMLSchema:
         schema = self._schemas.get(namespaces)

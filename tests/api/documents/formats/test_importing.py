@@ -133,11 +133,10 @@ def test_a_requested_format_is_enforced():
         imported(wheat(), format="cn-decmessage")
 
 
-def test_without_lxml_wco_imports_and_r055_says_what_to_install(monkeypatch):
+def test_xml_is_imported_without_lxml(monkeypatch):
     monkeypatch.setitem(sys.modules, "lxml.etree", None)
     assert imported(lodged()).ready
-    with pytest.raises(FormatError, match=r"R\.055: this format needs lxml.*-m pip install .*\[formats\]"):
-        imported(wheat())
+    assert imported(wheat()).ready
 
 
 def test_on_a_known_network_the_sides_follow_from_the_declaring_country():
@@ -287,5 +286,5 @@ def test_supplied_fields_and_wco_messages_get_the_same_warning():
     assert supplied.ready
     assert [str(each).partition(" is not")[0] for each in (*supplied.warnings, *wco.warnings)] == [
         "items[0].origin: UK",
-        "content.destination: UK",
+        "destination_country: UK",
     ]

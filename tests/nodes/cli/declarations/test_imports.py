@@ -58,7 +58,7 @@ def test_a_document_that_is_not_ready_exits_with_1_and_names_element_and_line(do
     result = run_command("import", document, *SIDES)
     assert result.exit_code == EXIT_FAILED
     assert "NOT READY" in result.output
-    assert "TransportEquipment/ID, line 8: content.containers[0]: container: character 11" in result.output
+    assert "TransportEquipment/ID, line 8: containers[0]: container: character 11" in result.output
 
 
 def test_a_file_that_is_not_xml_is_refused_and_the_others_are_imported(document: Path, tmp_path: Path) -> None:
@@ -141,7 +141,7 @@ def test_each_document_gets_the_hash_of_its_own_file(document: Path, tmp_path: P
     status, (report,) = reports(document, *SIDES, "--document", f"1={invoice}")
     assert status == EXIT_FAILED
     assert [each["message"] for each in report["problems"]] == [
-        "the file given for 1 matches N380/1 and N730/1: give one for each, by these names"
+        "1 is the number of N380/1 and N730/1: use one of these names"
     ]
     for name in ("N730/1", "1"):  # the other one has its own
         status, (report,) = reports(

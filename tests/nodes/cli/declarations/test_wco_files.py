@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
+from comity._api.documents.formats.importing import ImportOptions
 from comity._nodes.exit_status import EXIT_OK
 from tests.nodes.cli.declarations.exports_support import STATEMENTS, entries_of
 from tests.support.commands import run_command
-from tests.support.formats.wco import lodged
+from tests.support.formats.wco import import_wco, lodged
 from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import write_archive
 
@@ -45,8 +45,8 @@ def test_the_example_is_signed_without_a_network(tmp_path: Path, monkeypatch: py
 
 
 def test_the_example_is_the_declaration_that_the_tests_use() -> None:
-    given = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
-    ours, tested = import_declaration(EXAMPLE.read_bytes(), given), import_declaration(lodged(), given)
+    given = ImportOptions(home="kz-kgd", partner="cn-gacc")
+    ours, tested = import_wco(EXAMPLE.read_bytes(), given), import_wco(lodged(), given)
     assert (ours.ready, ours.subject, ours.payload, ours.counts) == (
         True,
         tested.subject,

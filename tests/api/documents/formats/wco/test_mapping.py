@@ -4,13 +4,11 @@ from xml.etree import ElementTree
 
 import pytest
 
+from comity._api.documents.formats.report import Value
 from comity._api.documents.formats.wco.field_locations import DOCUMENTS
-from comity._api.documents.formats.wco.import_report import Leaf
-from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
-from comity._api.documents.formats.wco.mapping import ROWS, ElementMapping, ValueDisposition, row_of
-from tests.support.formats.wco import LODGED
+from comity._api.documents.formats.wco.mapping import ROWS, VOCABULARY, ElementMapping, Handling, pattern_of, row_of
+from tests.support.formats.wco import LODGED, SIDES, import_wco
 
-SIDES = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
 DEC, MD = "urn:wco:datamodel:WCO:DEC-DMS:2", "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"
 ITEM = "GoodsShipment/GovernmentAgencyGoodsItem"
 CONSIGNMENT = "GoodsShipment/Consignment"
@@ -137,19 +135,19 @@ def document_with(pattern: str) -> bytes:
     return ElementTree.tostring(root)
 
 
-def leaf_of(row: ElementMapping) -> Leaf:
+def leaf_of(row: ElementMapping) -> Value:
     pattern = row.pattern.replace("/…", "/Something/ID")
-    imported = import_declaration(document_with(pattern), SIDES)
-    found = [leaf for leaf in imported.leaves if leaf.pattern == pattern]
-    assert found, [leaf.pattern for leaf in imported.leaves]
+    imported = import_wco(document_with(pattern), SIDES)
+    found = [leaf for leaf in imported.values if pattern_of(leaf) == pattern]
+    assert found, [pattern_of(leaf) for leaf in imported.values]
     return found[0]
 
 
 @pytest.mark.parametrize("row", ROWS, ids=[row.pattern for row in ROWS])
 def test_every_row_is_exercised_and_gives_its_stated_disposition(row: ElementMapping) -> None:
     leaf = leaf_of(row)
-    assert row_of(leaf.pattern) == row
-    expected = ValueDisposition.NOWHERE if row.pattern in ONLY_ELSEWHERE else row.fate
-    assert leaf.fate is expected, (leaf.fate, leaf.to, leaf.why)
-    assert bool(leaf.to) == (expected is not ValueDisposition.NOWHERE)
+    assert row_of(pattern_of(leaf)) == row
+    expected = Handling.NOWHERE if row.pattern in ONLY_ELSEWHERE else row.fate
+    assert VOCABULARY.word_for(leaf) == expected, (VOCABULARY.word_for(leaf), leaf.to, leaf.why)
+    assert not (leaf.to and expected is Handling.NOWHERE)
     assert leaf.why or leaf.to

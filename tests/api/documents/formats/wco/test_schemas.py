@@ -5,8 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.wco.reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE
 from comity._api.documents.formats.wco.schemas import SchemaUnusable, SchemaValidator
-from comity._api.documents.formats.wco.xml_reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE, XmlRefused
 from tests.support.formats.wco import CLOSED, DATA, HEAD, ROOT, SAMPLES, UNCLOSED
 
 METADATA = f"""<xs:schema xmlns:xs="http://www.w3.org/2001/XMLSchema" targetNamespace="{METADATA_NAMESPACE}"
@@ -34,7 +35,7 @@ def document(function: str) -> bytes:
 def test_a_valid_document_passes_and_an_invalid_one_says_the_line(tmp_path: Path) -> None:
     schemas = SchemaValidator(folder_of(tmp_path))
     schemas.check(document("9"))
-    with pytest.raises(XmlRefused, match=r"line 2: .*FunctionCode"):
+    with pytest.raises(FormatError, match=r"line 2: .*FunctionCode"):
         schemas.check(document("nine"))
 
 

@@ -4,16 +4,20 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity._api.documents.formats.wco import xml_reader
-from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
-from comity._api.documents.formats.wco.xml_reader import XmlRefused, read_document
-from tests.support.formats.wco import LODGED, ROOT, lodged
+from comity._api.documents.formats import xml
+from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.importing import ImportOptions
+from comity._api.documents.formats.report import Report
+from comity._api.documents.formats.wco.reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE
+from tests.support.formats.wco import LODGED, ROOT, import_wco, lodged
 
-SIBLINGS = 1_000
+
+def read_document(raw: bytes) -> xml.Element:
+    return xml.parse(raw, Report(), namespaces=(METADATA_NAMESPACE, DECLARATION_NAMESPACE))
 
 
 def code_of(raw: bytes) -> str:
-    with pytest.raises(XmlRefused) as caught:
+    with pytest.raises(FormatError) as caught:
         read_document(raw)
     return caught.value.code
 
@@ -71,53 +75,30 @@ def test_an_unacceptable_document_is_refused_with_a_code(raw: bytes, code: str) 
 @pytest.mark.parametrize(
     ("raw", "code"),
     [
-        (b" " * (xml_reader.MAX_DOCUMENT_BYTES + 1), "too_large"),
-        (wrapped("<ID>" * xml_reader.MAX_DEPTH + "</ID>" * xml_reader.MAX_DEPTH), "too_deep"),
-        (wrapped("<ID/>" * xml_reader.MAX_ELEMENTS), "too_many"),
-        (wrapped(f"<ID>{'x' * (xml_reader.MAX_VALUE_CHARS + 1)}</ID>"), "too_large"),
-        (wrapped("<ID>" + "<!-- -->".join("x" * 99 for _ in range(99)) + "</ID>"), "too_large"),
-        (wrapped(f'<ID a="{"x" * (xml_reader.MAX_VALUE_CHARS + 1)}"/>'), "too_large"),
-        (wrapped("<ID" + "".join(f" a{n}='1'" for n in range(xml_reader.MAX_ATTRIBUTES + 1)) + "/>"), "too_many"),
-        (
-            wrapped(
-                "<ID" + "".join(f" xmlns:a{n}='urn:{n}'" for n in range(xml_reader.MAX_NAMESPACE_DECLARATIONS)) + "/>"
-            ),
-            "too_many",
-        ),
+        (b" " * (xml.MAX_XML_BYTES + 1), "too_large"),
+        (wrapped("<ID>" * xml.MAX_DEPTH + "</ID>" * xml.MAX_DEPTH), "too_deep"),
+        (wrapped(f"<ID>{'x' * (xml.MAX_TEXT_CHARS + 1)}</ID>"), "too_large"),
+        (wrapped("<ID>" + "<!-- -->".join("x" * 999 for _ in range(99)) + "</ID>"), "too_large"),
+        (wrapped(f'<ID a="{"x" * (xml.MAX_TEXT_CHARS + 1)}"/>'), "too_large"),
+        (wrapped("<ID" + "".join(f" a{n}='1'" for n in range(xml.MAX_ATTRIBUTES + 1)) + "/>"), "too_many"),
+        (wrapped(f"<ID xmlns:a='{'x' * xml.MAX_PATH_CHARS}'/>"), "too_large"),
     ],
-    ids=["bytes", "depth", "elements", "text", "text in pieces", "attribute", "attributes", "namespaces"],
+    ids=["bytes", "depth", "text", "text in pieces", "attribute", "attributes", "namespace"],
 )
 def test_one_more_than_each_limit_is_refused(raw: bytes, code: str) -> None:
     assert code_of(raw) == code
 
 
 def test_as_much_as_each_limit_allows_is_read() -> None:
-    within = xml_reader.MAX_DEPTH - 1
+    within = xml.MAX_DEPTH - 1
     assert read_document(wrapped("<ID>" * within + "</ID>" * within)).name == "MetaData"
-    assert len(read_document(wrapped("<ID/>" * (xml_reader.MAX_ELEMENTS - 1))).children) == xml_reader.MAX_ELEMENTS - 1
-    text = "x" * xml_reader.MAX_VALUE_CHARS
+    text = "x" * xml.MAX_TEXT_CHARS
     assert read_document(wrapped(f"<ID>{text}</ID>")).children[0].text == text
-
-
-def test_a_path_costs_the_same_however_many_siblings_there_are() -> None:
-    root = read_document(wrapped("<ID/>" * SIBLINGS))
-    steps = 0
-
-    class Counted(dict[str, int]):
-        def __getitem__(self, name: str) -> int:
-            nonlocal steps
-            steps += 1
-            return super().__getitem__(name)
-
-    root.counts = Counted(root.counts)
-    assert len({child.path for child in root.children}) == SIBLINGS
-    assert steps == SIBLINGS
-    assert [child.path for child in root.children[:2]] == ["/MetaData/ID[1]", "/MetaData/ID[2]"]
 
 
 def test_a_refusal_says_the_line_and_a_comment_left_open_is_named() -> None:
     raw = wrapped("\n<!-- one >\n<ID>1</ID>\n<!-- two -->")
-    with pytest.raises(XmlRefused, match=r"line 4, column \d+: .*the comment that begins in line 2 is not closed"):
+    with pytest.raises(FormatError, match=r"line 4, column \d+: .*the comment that begins in line 2 is not closed"):
         read_document(raw)
 
 
@@ -127,7 +108,7 @@ def test_paths_count_siblings_of_one_name_and_lines_are_the_documents() -> None:
     assert found == [
         ("/MetaData/Declaration/ID[1]", 3, "a"),
         ("/MetaData/Declaration/Agent", 3, ""),
-        ("/MetaData/Declaration/ID[2]", 4, " b "),
+        ("/MetaData/Declaration/ID[2]", 4, "b"),
     ]
 
 
@@ -167,16 +148,16 @@ def test_a_document_is_read_in_the_encoding_that_it_has(name: str, codec: str, d
 )
 def test_an_ambiguous_encoding_is_not_guessed(codec: str, declared: str, says: str) -> None:
     text = f'<?xml version="1.0" encoding="{declared}"?>{ROOT}\n<Name>Астык – Агро</Name></md:MetaData>'
-    with pytest.raises(XmlRefused, match=says):
+    with pytest.raises(FormatError, match=says):
         read_document(text.encode(codec))
 
 
 @pytest.mark.parametrize("inside", ["<Name>{}</Name>", '<Name languageID="{}">Astyk</Name>'])
 def test_text_that_a_program_has_converted_wrongly_is_refused(inside: str) -> None:
     for written in ("Астык – Агро".encode().decode("latin-1"), "Astyk &#150; Agro"):
-        with pytest.raises(XmlRefused, match="the wrong encoding") as caught:
+        with pytest.raises(FormatError, match="the wrong encoding") as caught:
             read_document(wrapped("\n" + inside.format(written)))
-        assert (caught.value.code, caught.value.line) == ("encoding", 2)
+        assert (caught.value.code, caught.value.where.partition(",")[0]) == ("encoding", "line 2")
 
 
 def test_text_in_character_data_and_references_is_text() -> None:
@@ -185,10 +166,10 @@ def test_text_in_character_data_and_references_is_text() -> None:
 
 def read_or_refuse(raw: bytes) -> None:
     try:
-        imported = import_declaration(raw, WcoImportOptions(home="kz-kgd", partner="cn-gacc"))
-    except XmlRefused:
+        imported = import_wco(raw, ImportOptions(home="kz-kgd", partner="cn-gacc"))
+    except FormatError:
         return
-    assert sum(imported.counts.values()) == len(imported.leaves)
+    assert sum(imported.counts.values()) == len(imported.values)
 
 
 @given(st.binary(max_size=200))

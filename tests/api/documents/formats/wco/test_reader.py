@@ -1,5 +1,7 @@
 """The WCO import produces a payload that the contract accepts, and reports on every value."""
 
+import unicodedata
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
@@ -8,40 +10,39 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity._api.documents.formats.wco.importer import (
-    AMEND,
-    INVALIDATE,
-    LODGE,
-    WcoImportOptions,
-    WcoImportResult,
-    import_declaration,
-)
-from comity._api.documents.formats.wco.mapping import ROWS, ValueDisposition, row_of
-from comity._api.documents.formats.wco.xml_reader import XmlRefused
+from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.importing import ImportOptions, ImportResult
+from comity._api.documents.formats.preparing import AMEND, INVALIDATE, LODGE
+from comity._api.documents.formats.report import Problem
+from comity._api.documents.formats.wco.mapping import ROWS, VOCABULARY, Handling, pattern_of, row_of
 from comity._contracts.payloads import validate_payload
 from tests.support.formats.large_wco import ITEM, many
-from tests.support.formats.wco import CLOSED, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
-
-SIDES = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
+from tests.support.formats.wco import CLOSED, LODGED, SAMPLES, SHIPMENT, SIDES, UNCLOSED, import_wco, lodged, request
 
 
 def leaves_counted_otherwise(raw: bytes) -> int:
-    """Leaf elements and attributes, by another parser."""
+    """Leaf elements and attributes that have a value, by another parser."""
     elements = list(ElementTree.fromstring(raw).iter())
-    return sum(len(element) == 0 for element in elements) + sum(len(element.attrib) for element in elements)
+    return sum(bool(text.strip()) for each in elements for text in (each.text or "", *each.attrib.values()))
 
 
-def problems_of(*changes: tuple[str, str], given: WcoImportOptions = SIDES) -> list[str]:
-    return [str(problem) for problem in import_declaration(lodged(*changes), given).problems]
+def text_of(problem: Problem) -> str:
+    return ": ".join(
+        filter(None, (problem.path and f"{problem.path}, line {problem.line}", problem.field, problem.message))
+    )
 
 
-def fate_of(imported: WcoImportResult, pattern: str) -> tuple[ValueDisposition, str]:
-    (leaf,) = [leaf for leaf in imported.leaves if leaf.pattern == pattern]
-    return leaf.fate, leaf.to or leaf.why
+def problems_of(*changes: tuple[str, str], given: ImportOptions = SIDES) -> list[str]:
+    return [text_of(problem) for problem in import_wco(lodged(*changes), given).problems]
+
+
+def fate_of(imported: ImportResult, pattern: str) -> tuple[str, str]:
+    (leaf,) = [leaf for leaf in imported.values if pattern_of(leaf) == pattern]
+    return VOCABULARY.word_for(leaf), leaf.to or leaf.why
 
 
 def test_a_declaration_becomes_the_payload_of_a_lodging() -> None:
-    imported = import_declaration(lodged(), SIDES)
+    imported = import_wco(lodged(), SIDES)
     assert imported.problems == ()
     assert (imported.kind, imported.subject) == (LODGE, "KZ-AGRO-2026/77")
     assert imported.payload == {
@@ -68,20 +69,20 @@ def test_a_declaration_becomes_the_payload_of_a_lodging() -> None:
         },
     }
     validate_payload(imported.kind, imported.payload)
-    assert imported.commercial == ("consignor", "consignee", "goods/0/description", "goods/0/value")
+    assert imported.sealed_by_default == ("consignor", "consignee", "goods/0/description", "goods/0/value")
     assert imported.escort == {"seals": {"CSQU3054383": ["KZ0000123"]}}
 
 
 def test_every_leaf_and_attribute_has_one_disposition() -> None:
-    imported = import_declaration(lodged(), SIDES)
-    assert sum(imported.counts.values()) == len(imported.leaves) == leaves_counted_otherwise(lodged())
-    assert len({leaf.path for leaf in imported.leaves}) == len(imported.leaves)
+    imported = import_wco(lodged(), SIDES)
+    assert sum(imported.counts.values()) == len(imported.values) == leaves_counted_otherwise(lodged())
+    assert len({leaf.path for leaf in imported.values}) == len(imported.values)
 
 
 def test_unmapped_elements_are_reported_as_dropped() -> None:
-    imported = import_declaration(lodged(("<Consignment>", "<Consignment><Depth>9</Depth>")), SIDES)
+    imported = import_wco(lodged(("<Consignment>", "<Consignment><Depth>9</Depth>")), SIDES)
     assert fate_of(imported, "GoodsShipment/Consignment/Depth") == (
-        ValueDisposition.NOWHERE,
+        Handling.NOWHERE,
         "the ledger has no field for it",
     )
 
@@ -91,44 +92,44 @@ def test_unmapped_elements_are_reported_as_dropped() -> None:
     [
         (
             ("CSQU3054383", "CSQU3054384"),
-            "TransportEquipment/ID, line 8: content.containers[0]: container: character 11",
+            "TransportEquipment/ID, line 8: containers[0]: container: character 11",
         ),
-        (("1001990000", "77019900"), "Classification/ID, line 20: content.goods[0].hs: hs: character 1"),
-        (("24.6", "24.60000001"), "content.gross_mass_g: mass: expected"),
+        (("1001990000", "77019900"), "Classification/ID, line 20: items[0].hs: hs: character 1"),
+        (("24.6", "24.60000001"), "gross_mass_kg: mass: expected"),
         (
             ('unitCode="TNE"', 'unitCode="LBR"'),
-            "content.gross_mass_g: unit of mass: expected one of GRM, KGM, TNE, got",
+            "gross_mass_kg: unit of mass: expected one of GRM, KGM, TNE, got",
         ),
-        (("24.6<", "24.5<"), "content.gross_mass_g: expected at least the net mass, 24500.125 kg, got 24500 kg"),
-        (("24500.125", "0"), "content.goods[0].mass_g: expected 1 to"),
+        (("24.6<", "24.5<"), "gross_mass_kg: expected at least the net mass, 24500.125 kg, got 24500 kg"),
+        (("24500.125", "0"), "items[0].net_mass_kg: expected a net mass"),
         (("KZ-AGRO-2026/77", "KZ-agro"), "PreviousDocument/ID, line 28: subject: ucr: character 4"),
         (("<TypeCode>DCR", "<TypeCode>MCR"), "subject: expected a UCR, got none: give the UCR"),
-        (("<ExportCountry><ID>KZ", "<ExportCountry><ID>kz"), "content.origin: country: character 1"),
-        (("<Name>Astyk Agro</Name>", ""), "content.consignor: expected a consignor, got none"),
-        (("Astyk Agro", "x" * 301), "content.consignor: expected 1 to 300 characters, got 301"),
+        (("<ExportCountry><ID>KZ", "<ExportCountry><ID>kz"), "dispatch_country: country: character 1"),
+        (("<Name>Astyk Agro</Name>", ""), "consignor.name: expected the consignor's name, got none"),
+        (("Astyk Agro", "x" * 301), "consignor.name: expected 1 to 300 characters, got 301"),
         (
             ('currencyID="USD">7200.50', 'currencyID="JPY">7200.50'),
-            "content.goods[0].value: amount: expected at most 0 digits",
+            "items[0].value: amount: expected at most 0 digits",
         ),
         (("<Exporter>", "<Exporter><Name>B</Name></Exporter><Exporter>"), "expected one Exporter, got 2"),
-        (("<ContainerCode>1", "<ContainerCode>0"), "ContainerCode, line 6: content.containers: expected no containers"),
-        (('currencyID="USD"', ""), "content.goods[0].value: currency: expected three capital letters"),
+        (("<ContainerCode>1", "<ContainerCode>0"), "ContainerCode, line 6: containers: expected no containers"),
+        (('currencyID="USD"', ""), "items[0].value: currency: expected three capital letters"),
         (("<FunctionCode>9", "<FunctionCode>6"), "expected FunctionCode 4, 5, 9 or 13, got 6"),
         (("<GoodsItemQuantity>1", "<GoodsItemQuantity>2"), "expected as many goods items as are declared, 2, got 1"),
         (
             ("<Commodity>", "<Destination><CountryCode>RU</CountryCode></Destination><Commodity>"),
-            "content.destination: expected one destination, got CN and RU",
+            "destination_country: expected one destination, got CN and RU",
         ),
         (
             ("<Commodity>", "<Consignee><Name>Another</Name></Consignee><Commodity>"),
-            "content.consignee: expected one consignee, got Tacheng Flour Mill and Another",
+            "consignee.name: expected one consignee, got Tacheng Flour Mill and Another",
         ),
         (
             (
                 "<GoodsItemQuantity>",
                 '<TotalGrossMassMeasure unitCode="TNE">24</TotalGrossMassMeasure><GoodsItemQuantity>',
             ),
-            "content.gross_mass_g: expected the sum of the items, 24600000 g, got 24000000 g",
+            "gross_mass_kg: expected the sum of the items, 24600000 g, got 24000000 g",
         ),
         (("3.6<", "3.7<"), "expected WCODataModelVersionCode 3.6, got 3.7"),
         (("DEC</md:WCOType", "RES</md:WCOType"), "expected WCOTypeName DEC, got RES"),
@@ -142,16 +143,16 @@ def test_an_invalid_value_is_a_problem_with_its_element_and_line(change: tuple[s
 
 def test_announced_but_missing_containers_are_a_problem() -> None:
     start, stop = LODGED.index("<TransportEquipment>"), LODGED.index("</TransportEquipment>") + 21
-    imported = import_declaration((LODGED[:start] + LODGED[stop:]).encode(), SIDES)
-    assert [str(problem) for problem in imported.problems] == [
-        "/MetaData/Declaration/GoodsShipment/Consignment/ContainerCode, line 6: content.containers: expected "
+    imported = import_wco((LODGED[:start] + LODGED[stop:]).encode(), SIDES)
+    assert [text_of(problem) for problem in imported.problems] == [
+        "/MetaData/Declaration/GoodsShipment/Consignment/ContainerCode, line 6: containers: expected "
         "containers, got none"
     ]
 
 
 def test_a_repeated_identical_destination_is_accepted() -> None:
     again = ("<Commodity>", "<Destination><CountryCode>CN</CountryCode></Destination><Commodity>")
-    assert import_declaration(lodged(again), SIDES).ready
+    assert import_wco(lodged(again), SIDES).ready
 
 
 EXPORT_COUNTRY = "<ExportCountry><ID>KZ</ID></ExportCountry>"
@@ -172,8 +173,8 @@ def two_items(*of_each: str) -> tuple[tuple[str, str], ...]:
     return (ITEM, "".join(items)), ("<GoodsItemQuantity>1", "<GoodsItemQuantity>2")
 
 
-def content_of(*changes: tuple[str, str], given: WcoImportOptions = SIDES) -> dict[str, Any]:
-    imported = import_declaration(lodged(*changes), given)
+def content_of(*changes: tuple[str, str], given: ImportOptions = SIDES) -> dict[str, Any]:
+    imported = import_wco(lodged(*changes), given)
     assert imported.problems == ()
     content: dict[str, Any] = imported.payload["content"]
     return content
@@ -187,10 +188,7 @@ def test_item_level_values_count_like_shipment_level_values() -> None:
     destination = "<Destination><CountryCode>CN</CountryCode></Destination>"
     assert content_of((destination, ""), *two_items(destination, destination))["destination"] == "CN"
     reference = "<PreviousDocument><ID>KZ-AGRO-2026/77</ID><TypeCode>DCR</TypeCode></PreviousDocument>"
-    assert (
-        import_declaration(lodged((reference, ""), *two_items(reference, reference)), SIDES).subject
-        == "KZ-AGRO-2026/77"
-    )
+    assert import_wco(lodged((reference, ""), *two_items(reference, reference)), SIDES).subject == "KZ-AGRO-2026/77"
 
 
 def test_conflicting_item_values_are_a_problem_and_partial_ones_are_noted() -> None:
@@ -198,8 +196,8 @@ def test_conflicting_item_values_are_a_problem_and_partial_ones_are_noted() -> N
     assert any("expected one origin, got KZ and UZ" in one for one in problems_of(*two_items("", uzbek)))
     moved = ((EXPORT_COUNTRY, ""), *two_items(EXPORT_COUNTRY, uzbek))
     assert any("expected one origin, got KZ and UZ" in one for one in problems_of(*moved))
-    some = import_declaration(lodged((EXPORT_COUNTRY, ""), *two_items(uzbek, "")), SIDES)
-    assert "content.origin is UZ: 1 of 2 items give this value, and the others none" in some.notes
+    some = import_wco(lodged((EXPORT_COUNTRY, ""), *two_items(uzbek, "")), SIDES)
+    assert "dispatch_country is UZ: 1 of 2 items give this value, and the others none" in some.notes
 
 
 def test_the_exporter_is_only_a_fallback_for_the_consignor() -> None:
@@ -218,7 +216,7 @@ def test_containers_of_the_shipment_and_of_the_items_are_taken_each_once() -> No
 
 
 def test_a_container_number_with_spaces_is_accepted_with_its_seals() -> None:
-    imported = import_declaration(lodged(("CSQU3054383", "csqu 305438-3")), SIDES)
+    imported = import_wco(lodged(("CSQU3054383", "csqu 305438-3")), SIDES)
     assert imported.payload["content"]["containers"] == ["CSQU3054383"]
     assert imported.escort["seals"] == {"CSQU3054383": ["KZ0000123"]}
     (problem,) = problems_of(("CSQU3054383", "СSQU3054383"))
@@ -229,12 +227,12 @@ def test_a_container_number_with_spaces_is_accepted_with_its_seals() -> None:
 def test_a_seal_that_is_named_at_the_shipment_and_at_an_item_is_one() -> None:
     seals = "".join(f"<Seal><ID>{mark}</ID></Seal>" for mark in ("KZ0000123", "KZ0000124"))
     again = f"<TransportEquipment><ID>CSQU3054383</ID>{seals}</TransportEquipment>"
-    imported = import_declaration(lodged(("</Classification>", f"</Classification>{again}")), SIDES)
+    imported = import_wco(lodged(("</Classification>", f"</Classification>{again}")), SIDES)
     assert imported.escort["seals"] == {"CSQU3054383": ["KZ0000123", "KZ0000124"]}
 
 
 def test_a_document_of_the_shipment_or_of_several_items_is_kept_once() -> None:
-    given = WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-77": PH_77})
+    given = ImportOptions(home="kz-kgd", partner="cn-gacc", documents={"PH-77": PH_77})
     kept = [{"kind": "N851", "number": "PH-77", "sha256": PH_77, "certificate": "phytosanitary"}]
     assert (
         content_of((DOCUMENT, ""), ("<GoodsShipment>", f"<GoodsShipment>{DOCUMENT}"), given=given)["documents"] == kept
@@ -264,7 +262,7 @@ def test_a_tariff_code_is_accepted_in_its_usual_spellings(written: str, hs: str)
 )
 def test_a_tariff_code_damaged_by_a_spreadsheet_is_not_truncated_to_another(written: str, says: str) -> None:
     (problem,) = problems_of(("1001990000", written))
-    assert "Classification/ID, line 20: content.goods[0].hs: " in problem
+    assert "Classification/ID, line 20: items[0].hs: " in problem
     assert says in problem
 
 
@@ -287,23 +285,15 @@ def test_a_tariff_code_given_at_two_lengths_is_one_code() -> None:
 
 @pytest.mark.parametrize(("count", "description"), [(55, "Пшеница " * 40), (999, "散装小麦，未加工，供食用。" * 35)])
 def test_a_declaration_too_large_for_a_statement_is_ready_with_a_goods_list(count: int, description: str) -> None:
-    imported = import_declaration(many(count, description), SIDES)
-    assert (imported.ready, imported.fits, imported.problems) == (True, True, ())
-    assert f"{count} goods items do not fit into a statement" in " ".join(imported.notes)
+    imported = import_wco(many(count, description), SIDES)
+    assert (imported.ready, imported.problems) == (True, ())
+    assert f"the {count} items do not fit a statement" in " ".join(imported.notes)
     assert len(imported.payload["content"]["goods"]) == count
 
 
 def test_more_items_than_the_limit_are_refused() -> None:
-    (problem,) = import_declaration(many(1000, "x"), SIDES).problems
-    assert "expected 1 to 999 items" in str(problem)
-    assert problem.line > 1000
-
-
-def test_items_beyond_the_limit_are_not_read() -> None:
-    empty = "<GovernmentAgencyGoodsItem><SequenceNumeric>1</SequenceNumeric></GovernmentAgencyGoodsItem>"
-    told = import_declaration(lodged((ITEM, empty * 3_000)), SIDES).problems
-    assert any("expected 1 to 999 items, got 3000" in each.message for each in told)
-    assert max(int(each.field[14:].partition("]")[0]) for each in told if "goods[" in each.field) == 998
+    with pytest.raises(FormatError, match="at most 999 items, got 1000"):
+        import_wco(many(1000, "x"))
 
 
 def test_as_many_items_as_a_customs_declaration_may_have_are_read() -> None:
@@ -315,14 +305,14 @@ def test_as_many_items_as_a_customs_declaration_may_have_are_read() -> None:
         )
         for number in range(1, 1000)
     )
-    imported = import_declaration(lodged((ITEM, items), ("<GoodsItemQuantity>1", "<GoodsItemQuantity>999")), SIDES)
+    imported = import_wco(lodged((ITEM, items), ("<GoodsItemQuantity>1", "<GoodsItemQuantity>999")), SIDES)
     assert (imported.problems, len(imported.payload["content"]["goods"])) == ((), 999)
 
 
 def test_an_invalid_leaf_has_the_disposition_fault() -> None:
-    imported = import_declaration(lodged(("CSQU3054383", "CSQU3054384")), SIDES)
+    imported = import_wco(lodged(("CSQU3054383", "CSQU3054384")), SIDES)
     assert imported.counts["fault"] == 1
-    assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID")[0] is ValueDisposition.FAULT
+    assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID")[0] == Handling.FAULT
     assert not imported.ready
 
 
@@ -332,16 +322,16 @@ IMPORTER = "<Importer><Name>Ili Grain</Name><Address><CountryCode>CN</CountryCod
 @pytest.mark.parametrize("before", ["<Consignment>", "<Exporter>"])
 def test_the_importer_is_the_consignee_when_no_other_is_named(before: str) -> None:
     no_destination = ("<Destination><CountryCode>CN</CountryCode></Destination>", "")
-    imported = import_declaration(lodged((CONSIGNEE, ""), no_destination, (before, IMPORTER + before)), SIDES)
+    imported = import_wco(lodged((CONSIGNEE, ""), no_destination, (before, IMPORTER + before)), SIDES)
     assert imported.problems == ()
     content = imported.payload["content"]
     assert (content["consignee"], content["destination"]) == ("Ili Grain", "CN")
-    assert "content.consignee is the importer: the document names no other consignee" in imported.notes
+    assert "consignee.name is the importer: the document names no other consignee" in imported.notes
     assert any("the importer's country" in note for note in imported.notes)
 
 
 def test_a_named_consignee_takes_precedence_over_the_importer() -> None:
-    imported = import_declaration(lodged(("<Consignment>", IMPORTER + "<Consignment>")), SIDES)
+    imported = import_wco(lodged(("<Consignment>", IMPORTER + "<Consignment>")), SIDES)
     assert imported.payload["content"]["consignee"] == "Tacheng Flour Mill"
     assert not any("importer" in note for note in imported.notes)
 
@@ -355,9 +345,7 @@ def test_conflicting_consignees_or_references_are_never_resolved_by_guessing() -
 
 def test_the_consignment_s_own_reference_comes_before_that_of_the_trader() -> None:
     def subject(inside: str) -> str:
-        return import_declaration(
-            lodged(("<PreviousDocument>", f"<UCR>{inside}</UCR><PreviousDocument>")), SIDES
-        ).subject
+        return import_wco(lodged(("<PreviousDocument>", f"<UCR>{inside}</UCR><PreviousDocument>")), SIDES).subject
 
     assert subject("<ID>UCR-1</ID><TraderAssignedReferenceID>ORDER-7</TraderAssignedReferenceID>") == "UCR-1"
     assert subject("<ID>UCR-1</ID>") == "UCR-1"
@@ -365,34 +353,35 @@ def test_the_consignment_s_own_reference_comes_before_that_of_the_trader() -> No
 
 
 def test_the_user_must_give_both_authorities() -> None:
-    assert problems_of(given=WcoImportOptions()) == [
-        "home: expected the name of an authority, got none: WCO documents do not contain it",
-        "partner: expected the name of an authority, got none: WCO documents do not contain it",
+    assert problems_of(given=ImportOptions()) == [
+        "home: expected the name of an authority, such as kz-kgd, got none",
+        "partner: expected the name of an authority, such as kz-kgd, got none",
     ]
-    assert problems_of(given=WcoImportOptions("KZ-KGD", "cn-gacc ")) == [
+    assert problems_of(given=ImportOptions(home="KZ-KGD", partner="cn-gacc ")) == [
         "home: expected the name of an authority, such as kz-kgd, got 'KZ-KGD'",
         "partner: expected the name of an authority, such as kz-kgd, got 'cn-gacc '",
     ]
-    assert problems_of(given=WcoImportOptions("kz-kgd", "cn-gacc", fields={"partner": "kz-kgd"})) == [
+    assert problems_of(given=ImportOptions(home="kz-kgd", partner="cn-gacc", fields={"partner": "kz-kgd"})) == [
         "partner: expected another authority than home, got kz-kgd twice"
     ]
-    carried = import_declaration(lodged(), WcoImportOptions(home="a", partner="b", carrier="kz/carrier/steppe"))
+    carried = import_wco(lodged(), ImportOptions(home="a", partner="b", carrier="kz/carrier/steppe"))
     assert carried.payload["carrier"] == "kz/carrier/steppe"
 
 
 def test_an_override_replaces_an_invalid_value_and_both_are_reported() -> None:
     fields = {"content": {"containers": [], "goods": {"1": {"description": "Wheat"}}}}
-    imported = import_declaration(
-        lodged(("CSQU3054383", "bad"), ("Wheat, in bulk", " ")), WcoImportOptions("kz-kgd", "cn-gacc", fields=fields)
+    imported = import_wco(
+        lodged(("CSQU3054383", "bad"), ("Wheat, in bulk", " ")),
+        ImportOptions(home="kz-kgd", partner="cn-gacc", fields=fields),
     )
     assert imported.problems == ()
     assert imported.payload["content"]["containers"] == []
     assert imported.payload["content"]["goods"][0]["description"] == "Wheat"
     assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID") == (
-        ValueDisposition.NOWHERE,
-        "overridden by the user",
+        Handling.NOWHERE,
+        "replaced by a value that was given with the import",
     )
-    assert "content.containers: given by the user" in imported.notes
+    assert "content.containers: given with the import" in imported.notes
 
 
 @pytest.mark.parametrize(
@@ -403,7 +392,6 @@ def test_an_override_replaces_an_invalid_value_and_both_are_reported() -> None:
         {"content": {"goods": {"x": {}}}},
         {"content": {"goods": {"1": 5}}},
         {"content": {"colour": "red"}},
-        {"content": 7},
         {"colour": "red"},
         {"content": {"goods": "none"}},
         {"content": {"gross_mass_g": True}},
@@ -411,20 +399,20 @@ def test_an_override_replaces_an_invalid_value_and_both_are_reported() -> None:
     ids=str,
 )
 def test_fields_that_do_not_fit_are_a_problem(fields: dict[str, Any]) -> None:
-    assert not import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", fields=fields)).ready
+    assert not import_wco(lodged(), ImportOptions(home="kz-kgd", partner="cn-gacc", fields=fields)).ready
 
 
 def test_a_document_is_kept_with_the_hash_of_its_file_and_otherwise_without() -> None:
     sha256 = bytes(range(32))
-    with_file = import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-77": sha256}))
+    with_file = import_wco(lodged(), ImportOptions(home="kz-kgd", partner="cn-gacc", documents={"PH-77": sha256}))
     assert with_file.payload["content"]["documents"] == [
         {"kind": "N851", "number": "PH-77", "sha256": sha256, "certificate": "phytosanitary"}
     ]
     assert with_file.as_dict()["payload"]["content"]["documents"][0]["sha256"] == {"hex": sha256.hex()}
-    without = import_declaration(lodged(), SIDES)
+    without = import_wco(lodged(), SIDES)
     assert "sha256" not in without.payload["content"]["documents"][0]
-    unknown = import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-78": sha256}))
-    assert [problem.field for problem in unknown.problems] == ["content.documents"]
+    unknown = import_wco(lodged(), ImportOptions(home="kz-kgd", partner="cn-gacc", documents={"PH-78": sha256}))
+    assert [problem.field for problem in unknown.problems] == ["documents"]
 
 
 REASON = (
@@ -435,9 +423,9 @@ REASON = (
 
 def test_a_request_to_invalidate_needs_the_ucr_of_the_number_it_names() -> None:
     raw = request("INV", REASON)
-    (problem,) = import_declaration(raw, WcoImportOptions()).problems
+    (problem,) = import_wco(raw, ImportOptions()).problems
     assert problem.message == "expected a UCR, got none: give the UCR of the declaration of number 19GBCKKCQSXV2FGVA8"
-    imported = import_declaration(raw, WcoImportOptions(ucr="KZ-AGRO-2026/77"))
+    imported = import_wco(raw, ImportOptions(ucr="KZ-AGRO-2026/77"))
     assert (imported.kind, imported.subject, imported.payload) == (
         INVALIDATE,
         "KZ-AGRO-2026/77",
@@ -448,23 +436,23 @@ def test_a_request_to_invalidate_needs_the_ucr_of_the_number_it_names() -> None:
 
 def test_a_reason_code_is_the_fallback_for_a_missing_reason_text() -> None:
     raw = request("INV", "<Amendment><ChangeReasonCode>1</ChangeReasonCode></Amendment>")
-    assert import_declaration(raw, WcoImportOptions(ucr="X")).payload == {"reason": "reason code 1"}
-    assert not import_declaration(request("INV", ""), WcoImportOptions(ucr="X")).ready
+    assert import_wco(raw, ImportOptions(ucr="X")).payload == {"reason": "reason code 1"}
+    assert not import_wco(request("INV", ""), ImportOptions(ucr="X")).ready
 
 
 def test_an_amendment_carries_the_whole_content() -> None:
     for function in ("4", "5"):
         raw = lodged(("<FunctionCode>9</FunctionCode>", f"<FunctionCode>{function}</FunctionCode>{REASON}"))
-        imported = import_declaration(raw, WcoImportOptions())
+        imported = import_wco(raw, ImportOptions())
         assert (imported.kind, imported.problems) == (AMEND, ())
         assert imported.payload["reason"] == "Twice sent"
         validate_payload(imported.kind, imported.payload)
     exporter = "<Exporter><ID>KZ990000000001</ID></Exporter>"
-    corrected = import_declaration(request("COR", exporter + REASON + SHIPMENT), WcoImportOptions())
+    corrected = import_wco(request("COR", exporter + REASON + SHIPMENT), ImportOptions())
     assert corrected.problems == ()
     assert corrected.payload["content"]["consignor"] == "KZ990000000001"
-    partial = import_declaration(request("COR", REASON), WcoImportOptions(ucr="X"))
-    assert [problem.field for problem in partial.problems] == ["content"]
+    partial = import_wco(request("COR", REASON), ImportOptions(ucr="X"))
+    assert partial.problems[0].message == "expected a GoodsShipment with the complete content, got none"
 
 
 POINTER = (
@@ -489,19 +477,15 @@ def test_an_amendment_with_only_the_item_that_changes_is_not_taken_for_the_whole
     pointed: int, shipment: str, says: str
 ) -> None:
     exporter = "<Exporter><ID>KZ990000000001</ID></Exporter>"
-    part = import_declaration(
-        request("COR", exporter + REASON + POINTER.format(pointed) + shipment), WcoImportOptions()
-    )
-    assert any(problem.field == "content.goods" and says in problem.message for problem in part.problems)
+    part = import_wco(request("COR", exporter + REASON + POINTER.format(pointed) + shipment), ImportOptions())
+    assert any(problem.field == "items" and says in problem.message for problem in part.problems)
     quantity = "<GoodsItemQuantity>1</GoodsItemQuantity>"
-    whole = import_declaration(
-        request("COR", quantity + exporter + REASON + POINTER.format(1) + SHIPMENT), WcoImportOptions()
-    )
+    whole = import_wco(request("COR", quantity + exporter + REASON + POINTER.format(1) + SHIPMENT), ImportOptions())
     assert whole.problems == ()
 
 
 def test_a_request_of_an_unknown_type_is_a_problem() -> None:
-    assert not import_declaration(request("QRY", REASON), WcoImportOptions(ucr="X")).ready
+    assert not import_wco(request("QRY", REASON), ImportOptions(ucr="X")).ready
 
 
 @pytest.mark.parametrize(
@@ -512,8 +496,8 @@ def test_a_request_of_an_unknown_type_is_a_problem() -> None:
     ],
 )
 def test_a_document_without_a_declaration_is_refused(raw: bytes) -> None:
-    with pytest.raises(XmlRefused, match="expected one Declaration"):
-        import_declaration(raw, SIDES)
+    with pytest.raises(FormatError, match="expected one Declaration"):
+        import_wco(raw, SIDES)
 
 
 @given(st.sets(st.integers(0, LODGED.count("\n") - 1)))
@@ -521,8 +505,8 @@ def test_every_leaf_has_one_disposition_whichever_lines_are_missing(missing: set
     lines = [line for number, line in enumerate(LODGED.split("\n")) if number not in missing]
     raw = "\n".join(lines).encode()
     try:
-        imported = import_declaration(raw, SIDES)
-    except XmlRefused:
+        imported = import_wco(raw, SIDES)
+    except FormatError:
         return
     assert sum(imported.counts.values()) == leaves_counted_otherwise(raw)
     if imported.ready:
@@ -553,30 +537,30 @@ class TestThePublishedSamples:
     @pytest.mark.parametrize("path", SAMPLES, ids=lambda path: path.stem)
     def test_each_is_imported_with_a_report_of_each_leaf(self, path: Path) -> None:
         raw = path.read_bytes().replace(UNCLOSED, CLOSED)
-        imported = import_declaration(raw, SIDES)
+        imported = import_wco(raw, SIDES)
         assert imported.kind == (INVALIDATE if path.stem.endswith("Cancellation") else LODGE)
-        assert sum(imported.counts.values()) == len(imported.leaves) == leaves_counted_otherwise(raw)
-        for leaf in imported.leaves:
-            row = row_of(leaf.pattern)
-            assert row is not None, f"no row for {leaf.pattern}"
-            assert leaf.fate in (row.fate, ValueDisposition.NOWHERE, ValueDisposition.FAULT), leaf
+        assert sum(imported.counts.values()) == len(imported.values) == leaves_counted_otherwise(raw)
+        for leaf in imported.values:
+            row = row_of(pattern_of(leaf))
+            assert row is not None, f"no row for {pattern_of(leaf)}"
+            assert VOCABULARY.word_for(leaf) in (row.fate, Handling.NOWHERE, Handling.FAULT), leaf
             assert leaf.to or leaf.why, leaf
 
     @pytest.mark.parametrize("path", SAMPLES, ids=lambda path: path.stem)
     def test_each_is_ready_to_sign_once_what_it_lacks_is_given(self, path: Path) -> None:
         raw = path.read_bytes().replace(UNCLOSED, CLOSED)
         cancellation = path.stem.endswith("Cancellation")
-        given = WcoImportOptions(
-            "kz-kgd", "cn-gacc", ucr="U-1" if cancellation else "", fields={} if cancellation else LACKING
+        given = ImportOptions(
+            home="kz-kgd", partner="cn-gacc", ucr="U-1" if cancellation else "", fields={} if cancellation else LACKING
         )
-        imported = import_declaration(raw, given)
+        imported = import_wco(raw, given)
         assert imported.problems == ()
         validate_payload(imported.kind, imported.payload)
 
     def test_the_malformed_sample_is_refused_and_the_open_comment_is_named(self) -> None:
         (path,) = [path for path in SAMPLES if UNCLOSED in path.read_bytes()]
-        with pytest.raises(XmlRefused, match="the comment that begins in line 65 is not closed"):
-            import_declaration(path.read_bytes(), SIDES)
+        with pytest.raises(FormatError, match="the comment that begins in line 65 is not closed"):
+            import_wco(path.read_bytes(), SIDES)
 
 
 @pytest.mark.parametrize(("written", "number"), [("3481", "3481"), ("12", "0012"), ("UN 1202", "1202")])
@@ -596,3 +580,31 @@ def test_an_invalid_un_number_does_not_mark_goods_as_dangerous(numbers: tuple[st
     named = "".join(f"<DangerousGoods><UNDGID>{each}</UNDGID></DangerousGoods>" for each in numbers)
     (problem,) = problems_of(("<GoodsMeasure>", f"{named}<GoodsMeasure>"))
     assert says in problem
+
+
+def test_decomposed_letters_are_composed() -> None:
+    decomposed = unicodedata.normalize("NFD", "Пшеница твёрдой породы")
+    assert content_of(("Wheat, in bulk", decomposed))["goods"][0]["description"] == "Пшеница твёрдой породы"
+
+
+def test_a_field_can_be_set_by_the_name_that_its_problem_has() -> None:
+    raw = lodged(("<Name>Astyk Agro</Name>", ""), ("24500.125", "heavy"), ("KZ-AGRO-2026/77", "KZ-agro"))
+    assert {each.field for each in import_wco(raw).problems} == {"consignor.name", "items[0].net_mass_kg", "subject"}
+    given = {"consignor.name": "Astyk Agro", "items[0].net_mass_kg": "24500.125", "ucr": "KZ-AGRO-2026/77"}
+    corrected = import_wco(raw, replace(SIDES, overrides=given))
+    assert (corrected.problems, corrected.subject) == ((), "KZ-AGRO-2026/77")
+    assert corrected.payload == import_wco(lodged()).payload
+
+
+def test_no_ucr_is_derived_for_a_document_without_one() -> None:
+    imported = import_wco(lodged(("<TypeCode>DCR", "<TypeCode>MCR")), replace(SIDES, ucr_secret=bytes(32)))
+    assert (imported.ready, imported.subject, imported.earlier_subjects) == (False, "", ())
+
+
+def test_a_reason_makes_a_lodging_an_amendment_but_not_a_request_to_invalidate() -> None:
+    amending = ImportOptions(ucr="X", amendment_reason="weighed again")
+    imported = import_wco(lodged(), amending)
+    assert (imported.ready, imported.kind) == (True, AMEND)
+    assert imported.payload == {"reason": "weighed again", "content": content_of()}
+    with pytest.raises(FormatError, match="got a request to invalidate"):
+        import_wco(request("INV", REASON), amending)
