@@ -119,7 +119,7 @@ def test_a_file_does_not_differ_from_itself_as_release_0_10_0_read_its_aeo_numbe
 
 def test_a_connector_s_reason_does_not_quote_a_name_that_the_parser_took_for_a_tag():
     text = FORMATS["cn-decmessage"][1](Goods("A")).replace("BIN98765432CANARY", "<Canary>")
-    with pytest.raises(FormatError, match="Canary") as refusal:
+    with pytest.raises(FormatError, match="mismatched tag") as refusal:
         import_file(InputFile(text.encode()), ImportOptions(home="cn-gacc", partner="kz-kgd"))
     assert "Canary" not in refusal_text(refusal.value)
 

@@ -45,7 +45,7 @@ def test_a_document_of_999_items_is_imported_into_a_statement_and_its_goods_list
     document.write_bytes(many(999, "男式涤纶填充夹克，带拉链和可拆卸风帽，适用于冬季户外作业。" * 10))
     done = run_command("import", document, *SIDES, "--out", out, "--key", key, "--as", WHO, "--open")
     assert done.exit_code == EXIT_OK, done.output
-    assert "999 goods items do not fit into a statement" in done.output
+    assert "999 items do not fit a statement" in done.output
     statement = out / "parcels.cose"
     assert statement.stat().st_size < MAX_STATEMENT_BYTES // 16
     shown = run_command("goods", "show", out / "parcels.goods", "--statement", statement)

@@ -100,7 +100,7 @@ def test_the_ucr_comes_from_the_draft_and_must_agree_with_the_option(client, tmp
 @pytest.mark.parametrize(
     ("data", "message"),
     [
-        (b"<DEC_RESULT>", "bad.xml: receipt of China's single window: line 1: expected well-formed XML"),
+        (b"<DEC_RESULT>", "bad.xml: receipt of China's single window: line 1, column 13: expected well-formed XML"),
         (receipt("P", number="940520261000000018"), "--ucr: expected the files of one import declaration"),
         (example("cn-import.xml"), "bad.xml: give --policy to seal its values"),
     ],

@@ -6,6 +6,7 @@ from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
+import openpyxl
 import pytest
 
 from comity._api.client.exchange import ProblemError
@@ -87,8 +88,10 @@ def test_a_goods_list_names_the_options_that_complete_it(folder):
     assert (wrong.exit_code, "REFUSED: invoice.pdf: PDF" in wrong.stdout) == (1, True)
 
 
-def test_the_light_install_says_which_extra_is_missing(folder):
-    result = run_light("import", folder / "wheat.xml", *SIDES)
+def test_the_light_install_reads_xml_and_says_which_extra_a_workbook_needs(folder):
+    assert run_light("import", folder / "wheat.xml", *SIDES).returncode == 0
+    openpyxl.Workbook().save(folder / "goods.xlsx")
+    result = run_light("import", folder / "goods.xlsx", *SIDES)
     assert (result.returncode, install_command("formats") in result.stderr) == (3, True), result.stderr
 
 
