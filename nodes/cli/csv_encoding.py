@@ -11,8 +11,3 @@ encoding_option = click.option(
     metavar="NAME",
     help="Encoding of a CSV file that is not in UTF-8, such as kz1048 (Kazakh), windows-1251 or gb18030 (GBK).",
 )
-
-
-def with_encoding_advice(refusal: object) -> str:
-    """Return the text of a file's refusal, with the option if it asks for the encoding."""
-    return f"{refusal}; the option is --encoding" if "`encoding`" in str(refusal) else str(refusal)

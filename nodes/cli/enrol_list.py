@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.client.planning import corridor_in_force
+from comity._api.documents.formats.errors import with_encoding_advice
 from comity._nodes.cli import enrol_terminal
 from comity._nodes.cli.connection import open_client
-from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import sign_and_send

@@ -52,3 +52,8 @@ def require(module: str) -> ModuleType:
         return importlib.import_module(module)
     except ImportError as error:
         raise MissingExtraError(module.partition(".")[0]) from error
+
+
+def with_encoding_advice(refusal: object) -> str:
+    """Return the text of a file's refusal, with the option if it asks for the encoding."""
+    return f"{refusal}; the option is --encoding" if "`encoding`" in str(refusal) else str(refusal)

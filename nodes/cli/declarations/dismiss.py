@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
+from comity._api.runtime.failures import UsageError
 from comity._nodes.cli.connection import (
     command_ledger,
     gateway_option,
@@ -17,9 +18,8 @@ from comity._nodes.cli.connection import (
     signing_as,
 )
 from comity._nodes.cli.keys import private_key
-from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_all
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client
@@ -31,39 +31,38 @@ _MAX_FAILURES_SHOWN = 10
 _ENDINGS = {"lodged": "reject", "registered": "reject", "accepted": "refuse", "under_control": "refuse"}
 
 
-class _Decision(NamedTuple):
+class Decision(NamedTuple):
     ucr: str
     event: str
     subject: tuple[tuple[str, Any], ...] = ()  # the version and amendment that were listed
 
+    def payload(self, reason: str) -> dict[str, Any]:
+        stated = {"reasons": [reason]} if self.event in _ENDINGS.values() else {"reason": reason}
+        return stated | dict(self.subject)
 
-def _decisions(record: Mapping[str, Any]) -> Iterator[_Decision]:
+
+def _decisions(record: Mapping[str, Any]) -> Iterator[Decision]:
     """Yield the decisions that end a declaration's open work. Released goods keep their release."""
     if record["status"] in _ENDINGS:
-        yield _Decision(record["ucr"], _ENDINGS[record["status"]])
+        yield Decision(record["ucr"], _ENDINGS[record["status"]])
         return
     if record["amendment"] is not None:
-        yield _Decision(record["ucr"], "refuse_amendment")
+        yield Decision(record["ucr"], "refuse_amendment")
     if record["invalidation_requested"] is not None and record["status"] == "released":
-        yield _Decision(record["ucr"], "refuse_invalidation")
+        yield Decision(record["ucr"], "refuse_invalidation")
 
 
-def _payload(event: str, reason: str) -> dict[Any, Any]:
-    return {"reasons": [reason]} if event in _ENDINGS.values() else {"reason": reason}
-
-
-def _open_work(client: Client, declarant: str, officer: str) -> list[_Decision]:
-    """List the decisions to take. Ends the command unless `officer` may take them and the declarant is suspended."""
+def open_work(client: Client, declarant: str, officer: str) -> list[Decision]:
+    """List the decisions to take. Raises UsageError unless `officer` may take them and the declarant is suspended."""
     from comity._api.protocol.payload_fields import decision_subject
 
-    require_contract_versions(client, "declaration.reject")
     signer, record = client.participant(officer)["record"], client.participant(declarant)["record"]
     if not {"customs.officer", "customs.system"} & set(signer["roles"]) or signer["authority"] != record["authority"]:
-        stop(f"--as: expected an officer of {record['authority']}, got {officer}", EXIT_USAGE)
+        raise UsageError(f"--as: expected an officer of {record['authority']}, got {officer}")
     states = {key["state"] for key in record["keys"]}
     if "active" in states:
         advice = "a registrar must first sign registry.suspend_all or registry.revoke_all about it"
-        stop(f"{declarant} still has an active key: {advice}", EXIT_USAGE)
+        raise UsageError(f"{declarant} still has an active key: {advice}")
     found = client.declarations(declarant=declarant, home=signer["authority"])
     return [
         decision._replace(subject=tuple(decision_subject(f"declaration.{decision.event}", each, None).items()))
@@ -73,18 +72,18 @@ def _open_work(client: Client, declarant: str, officer: str) -> list[_Decision]:
 
 
 def _submit(
-    client: Client, key: PrivateKey, officer: str, decisions: list[_Decision], reason: str
-) -> dict[_Decision, Any]:
+    client: Client, key: PrivateKey, officer: str, decisions: list[Decision], reason: str
+) -> dict[Decision, Any]:
     """Sign and send the decisions in batches. Return the problem of each one that failed."""
     from comity._api.client.http import ProblemError
 
     ledger = command_ledger(client) if decisions else None
-    failures: dict[_Decision, Any] = {}
+    failures: dict[Decision, Any] = {}
     for first in range(0, len(decisions), _BATCH_STATEMENTS):
         batch = decisions[first : first + _BATCH_STATEMENTS]
         statements = [
-            sign_for(ledger, key, officer, f"declaration.{event}", ucr, _payload(event, reason) | dict(subject)).raw
-            for ucr, event, subject in batch
+            sign_for(ledger, key, officer, f"declaration.{each.event}", each.ucr, each.payload(reason)).raw
+            for each in batch
         ]
         results = send_all(client, statements)
         failures |= {
@@ -95,7 +94,7 @@ def _submit(
     return failures
 
 
-def _report(decisions: list[_Decision], failures: Mapping[_Decision, Any], dry_run: bool, as_json: bool) -> None:
+def _report(decisions: list[Decision], failures: Mapping[Decision, Any], dry_run: bool, as_json: bool) -> None:
     if as_json:
         rows = [
             {"ucr": each.ucr, "event": each.event, "state": "planned" if dry_run else "final"}
@@ -138,9 +137,10 @@ def dismiss(declarant: str, gateway: str, officer: str, key: Any, reason: str, d
     try:
         validate_payload("declaration.refuse_amendment", {"reason": reason})
     except PayloadError as error:
-        stop(f"--{error}", EXIT_USAGE)
+        raise UsageError(f"--{error}") from error
     with open_client(gateway, officer, key) as client:
-        decisions = _open_work(client, declarant, officer)
+        require_contract_versions(client, "declaration.reject")
+        decisions = open_work(client, declarant, officer)
         failures = {} if dry_run else _submit(client, private_key(key), officer, decisions, reason)
     _report(decisions, failures, dry_run, as_json)
     if any(isinstance(problem, Unavailable | Overloaded) for problem in failures.values()):

@@ -2,7 +2,7 @@
 
 import hashlib
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,14 +17,13 @@ from comity._api.documents.formats.exporting import export_draft, present_conten
 from comity._api.documents.formats.interface import WriteOptions
 from comity._api.documents.formats.lodging import differences
 from comity._api.documents.history import History
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_small_file
 from comity._contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HASH
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.proof_check import check_proof
 from comity._nodes.cli.keys import write_new
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client
@@ -37,7 +36,11 @@ _PROOF_WAIT_S = 10.0
 
 
 def content_from_gateway(
-    client: Client, ucr: str, keys: Sequence[EnvelopePrivateKey], policy: bytes | None
+    client: Client,
+    ucr: str,
+    keys: Sequence[EnvelopePrivateKey],
+    policy: bytes | None,
+    warn: Callable[[str], None] = lambda _: None,
 ) -> Mapping[str, Any]:
     """Return the present content, opened with the caller's keys, or else by the gateway if it will."""
     from comity._api.client.http import ProblemError
@@ -56,7 +59,7 @@ def content_from_gateway(
     except ProblemError as error:
         if error.code not in _STAYS_SEALED:
             raise
-        click.echo(f"the gateway did not open the sealed fields ({error.detail}): give --envelope-key", err=True)
+        warn(f"the gateway did not open the sealed fields ({error.detail}): give --envelope-key")
         return content
     if different := differences(opened, content):
         raise Untrue("content_differs", f"the gateway opened another content, in {different[0]}; try again")
@@ -69,14 +72,14 @@ def content_from_archive(
     """Return the present content. An archive has no envelopes or goods lists, so they come from files."""
     signed = present_content(history)
     if signed is None:
-        stop(f"no declaration {ucr} is among the {history.size} entries of the archive", EXIT_FAILED)
+        raise RefusedError(f"no declaration {ucr} is among the {history.size} entries of the archive")
     read = (read_small_file(path, max(ENVELOPE.max_bytes, GOODS.max_bytes)) for path in attachments)
     files = {hashlib.sha256(data).digest(): data for data in read}
 
     def fetch(sha256: bytes) -> bytes:
         if sha256 not in files:
             what = "envelope" if sha256 == signed.get(ENVELOPE_HASH) else "goods list"
-            stop(f"the {what} {sha256.hex()} is needed: give its file with --attachment", EXIT_UNAVAILABLE)
+            raise UnavailableError(f"the {what} {sha256.hex()} is needed: give its file with --attachment")
         return files[sha256]
 
     return open_sealed(ucr, signed, fetch, keys)
@@ -89,7 +92,7 @@ def write_draft(
     try:
         draft = export_draft(name, ucr, content, options)
     except FormatError as error:
-        stop(str(error), EXIT_UNAVAILABLE if error.code == "missing_extra" else EXIT_USAGE)
+        raise (UnavailableError if error.code == "missing_extra" else UsageError)(str(error)) from error
     if out is not None:
         write_new(out, draft.content, PRIVATE_FILE_MODE)
     if as_json:

@@ -8,6 +8,7 @@ import json
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -259,7 +260,7 @@ def declaration_content(
     try:
         if source.gateway and source.participant_id and source.directory is None and not attachments:
             with open_client(source.gateway, source.participant_id, source.key) as client:
-                content = content_from_gateway(client, ucr, keys, policy)
+                content = content_from_gateway(client, ucr, keys, policy, partial(click.echo, err=True))
         elif source.directory is not None and policy is not None and source.gateway is None:
             content = content_from_archive(_history(source.directory, policy, ucr), ucr, keys, attachments)
         else:

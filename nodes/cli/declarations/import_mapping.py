@@ -4,25 +4,20 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-import click
-
 from comity._api.documents.formats import registry, tabular
-from comity._api.documents.formats.errors import FormatError, MissingExtraError
+from comity._api.documents.formats.errors import FormatError, MissingExtraError, with_encoding_advice
 from comity._api.documents.formats.interface import ReadOptions
 from comity._api.documents.formats.tabular.saved import files_to_save, load_saved
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
-from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.declarations.import_run import ImportJob, input_file
-from comity._nodes.cli.keys import write_all_or_none
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 
 def saved_mappings(folder: Path | None) -> list[Mapping[str, Any]]:
     try:
         return [] if folder is None else load_saved(folder)
     except FormatError as error:
-        stop(str(error), EXIT_USAGE)
+        raise UsageError(str(error)) from error
 
 
 def save_mappings(folder: Path, jobs: Sequence[ImportJob]) -> None:
@@ -35,23 +30,20 @@ def save_mappings(folder: Path, jobs: Sequence[ImportJob]) -> None:
                 folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
                 replace_file(folder / name, text.encode(), mode=PRIVATE_FILE_MODE)
             except OSError as error:
-                stop(f"{folder / name}: {error.strerror or error}", EXIT_UNAVAILABLE)
+                raise UnavailableError(f"{folder / name}: {error.strerror or error}") from error
             job.report["notes"].append(f"the answers are saved in {folder / name}")
 
 
-def write_mapping(paths: Sequence[Path], options: ReadOptions, out: Path) -> None:
-    """Draft one mapping for the files of a consignment."""
-    first, *goods = paths
+def draft_mapping(first: Path, goods: Sequence[Path], options: ReadOptions) -> str:
+    """Return one mapping for the files of a consignment, for the user to edit."""
     try:
         files = [input_file(path) for path in (first, *goods)]
         if goods and registry.detect(files[0]) is not tabular.FORMAT:  # a declaration needs no mapping
             del files[0]
         for file in files:
             if (found := registry.detect(file)) is not tabular.FORMAT:
-                stop(f"{file.name}: --write-mapping: expected a spreadsheet, got {found.title}", EXIT_USAGE)
-        text = tabular.draft_mapping(files[0], options, files[1:])
+                raise UsageError(f"{file.name}: --write-mapping: expected a spreadsheet, got {found.title}")
+        return tabular.draft_mapping(files[0], options, files[1:])
     except FormatError as error:
-        status = EXIT_UNAVAILABLE if isinstance(error, MissingExtraError) else EXIT_FAILED
-        stop(f"{first}: {with_encoding_advice(error)}", status)
-    write_all_or_none((out, text.encode(), PRIVATE_FILE_MODE))
-    click.echo(f"wrote {out}: edit it, then import {first} with --mapping {out}")
+        kind = UnavailableError if isinstance(error, MissingExtraError) else RefusedError
+        raise kind(f"{first}: {with_encoding_advice(error)}") from error

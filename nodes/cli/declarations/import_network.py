@@ -1,23 +1,21 @@
 """What `comity import --submit` asks of a gateway, and sends to it."""
 
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from comity._api.client.amending import as_correction
-from comity._api.client.errors import NotFound
+from comity._api.client.errors import NotFound, ProblemError
 from comity._api.client.lodged import authority_countries, find_lodged, original_file
 from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.importing import ImportResult
 from comity._api.documents.formats.preparing import LODGE
+from comity._api.runtime.failures import RefusedError
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import connect, open_client, require_contract_versions
 from comity._nodes.cli.gateway_errors import is_retryable
-from comity._nodes.cli.offline import stop
-from comity._nodes.cli.sending import send_one
-from comity._nodes.exit_status import EXIT_FAILED
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client
@@ -29,18 +27,8 @@ if TYPE_CHECKING:
 class Gateway:
     url: str
     participant: str | None
-    key: KeyLocation | None
-
-    def countries(self) -> dict[str, str]:
-        """Return each authority's country. If the gateway is down, files can still be signed, to be sent later."""
-        from comity._api.client.http import ClientError
-
-        try:
-            with connect(self.url) as client:
-                require_contract_versions(client, LODGE)
-                return authority_countries(client)
-        except ClientError:
-            return {}
+    connect: Callable[[], AbstractContextManager[Client]]  # opens a client that acts as the participant
+    is_retryable: Callable[[ProblemError], bool]
 
     def find_lodged(
         self, result: ImportResult, secret: bytes, openings: bytes = b"", search: Search | None = None
@@ -67,7 +55,7 @@ class Gateway:
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
         """Send each statement after its files, and note the result in its report. Return whether any got no answer."""
-        from comity._api.client.exchange import ProblemError
+        from comity._api.client.sender.commands import send_in_order
 
         unanswered = False
         with self._client() as client:
@@ -75,10 +63,12 @@ class Gateway:
                 try:
                     for upload in uploads:
                         client.put_attachment(upload.kind.media_type, upload.data)
-                    receipt = send_one(client, statement.raw)
+                    (receipt,) = send_in_order(client, [statement.raw])
+                    if isinstance(receipt, Exception):
+                        raise receipt
                 except ProblemError as error:
                     report.update(state="failed", problem=error.code, detail=error.detail)
-                    unanswered = unanswered or is_retryable(error)
+                    unanswered = unanswered or self.is_retryable(error)
                     continue
                 report.update(state=receipt.state, index=receipt.index)
                 if lacking := _lacking_documents(client, statement.sub):
@@ -92,11 +82,11 @@ class Gateway:
 
     @contextmanager
     def _client(self) -> Iterator[Client]:
-        with open_client(self.url, self.participant, self.key) as client:
+        with self.connect() as client:
             try:
                 yield client
             except LedgerError as error:
-                stop(f"{self.url}: {error}", EXIT_FAILED)
+                raise RefusedError(f"{self.url}: {error}") from error
 
 
 def _lacking_documents(client: Client, ucr: str) -> list[str]:
@@ -108,3 +98,19 @@ def _lacking_documents(client: Client, ucr: str) -> list[str]:
     except ClientError:
         return []  # the declaration is lodged, so the command must not fail
     return [problem["message"] for kind in coverage["kinds"] for problem in kind["problems"]]
+
+
+def gateway_at(url: str, participant: str | None, key: KeyLocation | None) -> Gateway:
+    return Gateway(url, participant, lambda: open_client(url, participant, key), is_retryable)
+
+
+def countries_at(url: str) -> dict[str, str]:
+    """Return each authority's country. If the gateway is down, files can still be signed, to be sent later."""
+    from comity._api.client.http import ClientError
+
+    try:
+        with connect(url) as client:
+            require_contract_versions(client, LODGE)
+            return authority_countries(client)
+    except ClientError:
+        return {}

@@ -2,7 +2,8 @@
 
 import hashlib
 import json
-from collections.abc import Mapping
+import re
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -21,31 +22,31 @@ from comity._api.documents.formats.already_lodged import (
     is_unverified,
     reason_for_doubt,
 )
-from comity._api.documents.formats.errors import FormatError, MissingExtraError
+from comity._api.documents.formats.errors import FormatError, MissingExtraError, with_encoding_advice
 from comity._api.documents.formats.importing import ImportOptions, ImportResult
-from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile
+from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity._api.documents.formats.lodging import Lodgement, seal_prepared
 from comity._api.documents.formats.preparing import AMEND, LODGE, WCO, PreparedDraft, prepare
 from comity._api.documents.formats.report import Problem
+from comity._api.documents.formats.tabular.pairing import packing_lists
 from comity._api.messages import Message, message_json
 from comity._api.protocol.payload_json import as_json
+from comity._api.runtime.failures import UnavailableError, UsageError
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.progress import Progress
 from comity._contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity._contracts.declaration.newest import SEALED_GROUPS
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
 from comity._contracts.queries.fingerprints import fingerprint
+from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity._ledger.errors import LedgerError
-from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_file, matching, read_if_present
 from comity._ledger.statement import Statement
-from comity._nodes.cli.connection import signed_statement
-from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.declarations.import_json import json_bytes
 from comity._nodes.cli.declarations.import_network import Gateway
-from comity._nodes.cli.keys import private_key
-from comity._nodes.cli.offline import STATEMENT_SUFFIX, stop
-from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
+MAX_DOCUMENT_FILE_BYTES = 256 * 1024 * 1024
+STATEMENT_SUFFIX = ".cose"
 PAYLOAD_SUFFIX = ".payload.json"
 REPORT_SUFFIX = ".report.json"
 GOODS_SUFFIX = ".goods"
@@ -61,12 +62,13 @@ _MAX_NAMED_FIELDS = 12
 class SigningOptions:
     """Who signs, and how fields and files are protected."""
 
-    key: KeyLocation
-    declarant: str
+    sign: Callable[[str, str, Mapping[str, Any]], Statement]  # takes the kind, the UCR and the payload
     envelope_keys: Mapping[str, bytes]
     leave_open: bool
     attachments: tuple[Path, ...]
     documents: Mapping[str, Path]  # by the name under which the declaration has them
+    cites: tuple[Path, ...] = ()  # crossing certificates, which are attached too
+    corrected_version: int | None = None  # makes an amendment an officer's correction of this version
 
 
 @dataclass(slots=True)
@@ -88,17 +90,74 @@ def input_file(path: Path) -> InputFile:
     return InputFile(read_small_file(path, MAX_FILE_BYTES), path.name)
 
 
-def read_job(file: Path, goods: tuple[Path, ...], options: ImportOptions, schemas: Any) -> ImportJob:
+def consignments(
+    files: Sequence[Path], options: ReadOptions, answers: Sequence[str]
+) -> list[tuple[Path, tuple[Path, ...]]]:
+    """Return each file to import, with those of the others that are its packing lists."""
+    lists = packing_lists(map(input_file, files), options)
+    # Files that are not joined would each take the answers for the first, and none those for the second.
+    if not lists and (numbered := [each for each in answers if re.match(r"file\d+\.", each)]):
+        lists = packing_lists(map(input_file, files), options, in_order=True)
+        if len(files) > 2 or lists != {0: [1]}:
+            raise UsageError(
+                f"--answer {numbered[0]}: only the files of one consignment are numbered, and these are not "
+                "recognised as one. Give INVOICE --goods PACKING-LIST, or import each file on its own"
+            )
+    joined = {at for each in lists.values() for at in each}
+    return [(file, tuple(files[n] for n in lists.get(at, ()))) for at, file in enumerate(files) if at not in joined]
+
+
+def document_sha256(path: Path) -> bytes:
+    try:
+        with path.open("rb") as file:
+            if path.stat().st_size > MAX_DOCUMENT_FILE_BYTES:
+                raise UsageError(f"{path}: too large: expected at most {MAX_DOCUMENT_FILE_BYTES} bytes")
+            return hashlib.file_digest(file, "sha256").digest()
+    except OSError as error:
+        raise UnavailableError(f"{path}: {error.strerror or error}") from error
+
+
+def read_jobs(
+    files: Sequence[tuple[Path, tuple[Path, ...]]],
+    options: ImportOptions,
+    schemas_folder: Path | None = None,
+    progress: Progress | None = None,
+) -> list[ImportJob]:
+    """Import each file with its goods lists. One that cannot be read becomes a job whose report says why."""
+    schemas = _schemas(schemas_folder)
+    jobs = []
+    for done, (file, goods) in enumerate(files, 1):
+        jobs.append(_read_job(file, goods, options, schemas))
+        if progress is not None:
+            progress(done, len(files))
+    _finish_reports(jobs, options)
+    return jobs
+
+
+def _schemas(folder: Path | None) -> Any:
+    if folder is None:
+        return None
+    from comity._api.documents.formats.wco.schemas import SchemaUnusable, SchemaValidator
+
+    try:
+        return SchemaValidator(folder)
+    except SchemaUnusable as error:
+        raise UsageError(f"--xsd: {error}") from error
+    except OSError as error:
+        raise UnavailableError(f"--xsd: {error}") from error
+
+
+def _read_job(file: Path, goods: tuple[Path, ...], options: ImportOptions, schemas: Any) -> ImportJob:
     raw = read_small_file(file, MAX_FILE_BYTES)
     try:
         result = import_source(InputFile(raw, file.name), replace(options, goods=list(map(input_file, goods))))
         if schemas is not None:
             _validate(schemas, raw, result.format)
     except MissingExtraError as error:
-        stop(f"{file}: {error}", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{file}: {error}") from error
     except FormatError as error:
         if error.code in ("bad_option", "bad_table"):
-            stop(f"{file}: {error}", EXIT_USAGE)
+            raise UsageError(f"{file}: {error}") from error
         message = with_encoding_advice(error)
         return ImportJob(file, report={"file": str(file), "ready": False, "refused": error.code, "message": message})
     return ImportJob(file, result, hashlib.sha256(raw).digest(), goods=goods)
@@ -108,14 +167,14 @@ def _validate(schemas: Any, raw: bytes, document_format: str) -> None:
     from comity._api.documents.formats.wco.schemas import SchemaUnusable
 
     if document_format != WCO:
-        stop(f"--xsd validates WCO XML only, got {document_format}", EXIT_USAGE)
+        raise UsageError(f"--xsd validates WCO XML only, got {document_format}")
     try:
         schemas.check(raw)
     except SchemaUnusable as error:
-        stop(f"--xsd: {error}", EXIT_USAGE)
+        raise UsageError(f"--xsd: {error}") from error
 
 
-def finish_reports(jobs: list[ImportJob], options: ImportOptions) -> None:
+def _finish_reports(jobs: list[ImportJob], options: ImportOptions) -> None:
     """Fill in the reports. A given document that no file declares is a problem of each, unless one was refused."""
     results = [job.result for job in jobs if job.result is not None]
     used = frozenset().union(*(result.used_documents for result in results))
@@ -127,7 +186,20 @@ def finish_reports(jobs: list[ImportJob], options: ImportOptions) -> None:
             job.report = {"file": str(job.file), **job.result.as_dict()}
 
 
-def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gateway | None, secret: bytes) -> bool:
+def sign_jobs(
+    ready: Sequence[ImportJob], signing: SigningOptions, options: ImportOptions, gateway: Gateway | None
+) -> None:
+    """Seal and sign the jobs that are not lodged yet. Each one's report says what became of it."""
+    earlier: dict[str, Candidate] = {}
+    for job in ready:
+        if not _skip_if_lodged(job, earlier, gateway, options.ucr_secret):
+            _fit_new_version(job, gateway, signing)
+            _sign(job, signing, options)
+        elif signing.attachments:
+            job.report["warnings"].append("the files of --attach were neither sent nor compared with the lodged ones")
+
+
+def _skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gateway | None, secret: bytes) -> bool:
     """Return whether this declaration is on the ledger or earlier in this run, and say so in its report.
 
     An amendment gets the UCR under which its declaration was lodged, and is skipped only if that is in doubt.
@@ -198,23 +270,31 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
     return True
 
 
-def fit_new_version(job: ImportJob, gateway: Gateway | None, corrected_version: int | None) -> None:
-    """Fit an amendment to its declaration. With `corrected_version`, make it an officer's correction."""
-    if job.result is not None and job.result.kind == AMEND and gateway is not None:
-        job.result, job.present = gateway.new_version(job.result, corrected_version)
-
-
-def reveal_sealed_groups(job: ImportJob) -> None:
-    """Make an amendment state what --open asks for: the contract rejects one that publishes sealed fields silently."""
-    if job.result is not None and job.result.kind == AMEND:
+def _fit_new_version(job: ImportJob, gateway: Gateway | None, signing: SigningOptions) -> None:
+    """Fit an amendment to its declaration, or make it an officer's correction."""
+    if job.result is None or job.result.kind != AMEND or gateway is None:
+        return
+    job.result, job.present = gateway.new_version(job.result, signing.corrected_version)
+    # The contract rejects an amendment that publishes sealed fields silently.
+    if signing.leave_open and job.result.kind == AMEND:
         job.result = replace(job.result, payload={**job.result.payload, "reveals": list(SEALED_GROUPS)})
+
+
+def choose_folders(jobs: list[ImportJob], out: Path | None, *, is_saved: bool) -> None:
+    """Consignments' files often have the same names. In a saved folder, or on a clash, each gets its own folder."""
+    for job in jobs:
+        job.out = out
+        if out is not None and (is_saved or _is_name_taken(job, out)):
+            job.out = consignment_folder(job, out) if job.report["ready"] else None
+            if job.out is not None and job.statement is not None and job.statement.kind in NEW_VERSIONS:
+                job.out /= f"{AMENDMENT_PREFIX}{job.statement.id_hex:.12}"
 
 
 def consignment_folder(job: ImportJob, out: Path) -> Path:
     return out / str(job.report["subject"]).replace("/", "_")
 
 
-def is_name_taken(job: ImportJob, folder: Path) -> bool:
+def _is_name_taken(job: ImportJob, folder: Path) -> bool:
     """Return whether a file of this name was signed into the folder for another consignment, or before an amendment."""
     with suppress(FileNotFoundError, ValueError, RecursionError):
         report = json.loads((folder / f"{job.file.stem}{REPORT_SUFFIX}").read_bytes())
@@ -232,28 +312,26 @@ def _saved_openings(job: ImportJob) -> bytes:
     return read_small_file(max(paths, key=lambda each: each.stat().st_mtime_ns), MAX_OPENINGS_BYTES) if paths else b""
 
 
-def sign(job: ImportJob, signing: SigningOptions, options: ImportOptions, lists: tuple[Path, ...]) -> None:
+def _sign(job: ImportJob, signing: SigningOptions, options: ImportOptions) -> None:
     """Seal and sign a job that is ready."""
     result = job.result
     if result is None:
         return
     prepared = _prepare(job, result, leave_open=signing.leave_open)
     if prepared.sealed_fields and not signing.leave_open and not signing.envelope_keys:
-        stop(
+        raise UsageError(
             f"{job.file}: not signed: these fields would be on the ledger for ever: {_some(prepared.sealed_fields)}; "
-            f"give the authorities' keys to seal them ({_KEY_OPTIONS}), or say --open",
-            EXIT_USAGE,
+            f"give the authorities' keys to seal them ({_KEY_OPTIONS}), or say --open"
         )
-    files = _files_to_attach(job, result, signing, options, lists)
+    files = _files_to_attach(job, result, signing, options)
     try:
         original = files[0] if files else None
         job.lodgement = seal_prepared(
             prepared, signing.envelope_keys, original=original, documents=files[1:], leave_open=signing.leave_open
         )
     except LedgerError as error:
-        stop(f"{job.file}: cannot be sealed: {error}", EXIT_USAGE)
-    payload: dict[str | int, Any] = dict(job.lodgement.payload.items())
-    job.statement = signed_statement(private_key(signing.key), result.kind, signing.declarant, result.subject, payload)
+        raise UsageError(f"{job.file}: cannot be sealed: {error}") from error
+    job.statement = signing.sign(result.kind, result.subject, job.lodgement.payload)
     job.report.update(
         statement=job.statement.id_hex,
         sealed=list(job.lodgement.sealed_fields),
@@ -276,20 +354,20 @@ def _prepare(job: ImportJob, result: ImportResult, *, leave_open: bool) -> Prepa
 
 
 def _files_to_attach(
-    job: ImportJob, result: ImportResult, signing: SigningOptions, options: ImportOptions, lists: tuple[Path, ...]
+    job: ImportJob, result: ImportResult, signing: SigningOptions, options: ImportOptions
 ) -> list[Document]:
     """Return the original file and those given with it, or nothing if they cannot travel."""
     possible = "content" in result.payload
     if signing.attachments and not possible:
-        stop(f"{job.file}: --attach needs a file that has a declaration's content", EXIT_USAGE)
+        raise UsageError(f"{job.file}: --attach needs a file that has a declaration's content")
     if signing.attachments and not signing.envelope_keys:
-        stop(f"--attach needs the authorities' keys to seal the files: give {_KEY_OPTIONS}", EXIT_USAGE)
+        raise UsageError(f"--attach needs the authorities' keys to seal the files: give {_KEY_OPTIONS}")
     if not possible:
         return []
     if not signing.envelope_keys:
         job.report["warnings"].append(f"no file is attached, not even the original: that needs {_KEY_OPTIONS}")
         return []
-    files = [_unchanged(job.file, job.sha256), *map(_document, lists)]
+    files = [_unchanged(job.file, job.sha256), *map(_document, (*job.goods, *signing.cites))]
     for name in sorted(result.used_documents):
         path = signing.documents[name]
         if path.stat().st_size > MAX_DOCUMENT_BYTES:
@@ -303,19 +381,38 @@ def _document(path: Path) -> Document:
     try:
         return read_document(path)
     except OSError as error:
-        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{path}: {error.strerror or error}") from error
     except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
+        raise UsageError(f"{path}: {error}") from error
 
 
 def _unchanged(path: Path, sha256: bytes) -> Document:
     document = _document(path)
     if hashlib.sha256(document.data).digest() != sha256:
-        stop(f"{path}: changed during the import; run the command again", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{path}: changed during the import; run the command again")
     return document
 
 
-def remove_unsigned_output(job: ImportJob, folder: Path) -> None:
+def files_to_write(jobs: Sequence[ImportJob]) -> list[tuple[Path, bytes, int]]:
+    """Prepare the jobs' folders, and return each file's path, content and mode.
+
+    Write all or none, so that the same command can be run again after a mistake is corrected.
+    """
+    outputs = [(job, job.out) for job in jobs if job.out is not None]
+    for job, folder in outputs:
+        try:
+            folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
+        except OSError as error:
+            raise UnavailableError(f"{folder}: {error.strerror or error}") from error
+        _remove_unsigned_output(job, folder)
+    return [
+        (folder / f"{job.file.stem}{suffix}", data, PRIVATE_FILE_MODE)
+        for job, folder in outputs
+        for suffix, data in _output_files(job).items()
+    ]
+
+
+def _remove_unsigned_output(job: ImportJob, folder: Path) -> None:
     """Remove what an earlier run on this file wrote if it signed nothing, unless somebody has edited it since."""
     report_path, payload_path = (folder / f"{job.file.stem}{suffix}" for suffix in (REPORT_SUFFIX, PAYLOAD_SUFFIX))
     with suppress(OSError, ValueError, RecursionError):
@@ -331,7 +428,7 @@ def remove_unsigned_output(job: ImportJob, folder: Path) -> None:
         report_path.unlink()
 
 
-def output_files(job: ImportJob) -> dict[str, bytes]:
+def _output_files(job: ImportJob) -> dict[str, bytes]:
     """Return what is written for a job, by the suffix of the file's name."""
     files = {REPORT_SUFFIX: json_bytes(job.report)}
     if job.result is not None and job.result.ready:

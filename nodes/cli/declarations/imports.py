@@ -5,37 +5,38 @@ It works offline; only `--submit` needs a gateway. XML and CSV need only the lig
 Only a payload that is ready is signed. Prices and personal details are never signed readably without `--open`.
 """
 
-import hashlib
-import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import click
 
-from comity._api.documents.formats.already_lodged import Candidate
 from comity._api.documents.formats.importing import ImportOptions, format_names
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, ReadOptions
 from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._api.documents.formats.questions import with_answers, with_encoding
-from comity._api.documents.formats.tabular.pairing import packing_lists
 from comity._api.documents.formats.ucr import secret_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.required_versions import refusal_text
+from comity._api.runtime.failures import ProcedureError
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.rare_collections import rare_collections
-from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
+from comity._ledger.algorithms import PrivateKey
+from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.json_text import parse_json_text
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
+from comity._ledger.statement import Statement
+from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.csv_encoding import encoding_option
-from comity._nodes.cli.declarations import import_run, import_settings
+from comity._nodes.cli.declarations import import_network, import_run, import_settings
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.import_json import json_bytes
-from comity._nodes.cli.declarations.import_mapping import save_mappings, saved_mappings, write_mapping
-from comity._nodes.cli.declarations.import_network import Gateway
+from comity._nodes.cli.declarations.import_mapping import draft_mapping, save_mappings, saved_mappings
+from comity._nodes.cli.declarations.import_network import Gateway, gateway_at
 from comity._nodes.cli.declarations.import_report import show
 from comity._nodes.cli.declarations.import_run import ALREADY_LODGED, ImportJob, SigningOptions
 from comity._nodes.cli.files.envelope import keys_to_seal_to
@@ -44,7 +45,6 @@ from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
-MAX_DOCUMENT_FILE_BYTES = 256 * 1024 * 1024
 _DETECT = "auto"
 
 _path = click.Path(path_type=Path, dir_okay=False)
@@ -275,32 +275,31 @@ def import_(**values: Any) -> None:
     click.get_current_context().params.update(saved)  # where signing looks for the gateway and the trust file
     arguments = _Arguments(**values | saved)
     click.get_current_context().with_resource(rare_collections())
-    consignments = _consignments(arguments)
+    if arguments.goods or len(arguments.files) == 1:
+        consignments = [(file, arguments.goods) for file in arguments.files]
+    else:
+        consignments = import_run.consignments(arguments.files, _read_options(arguments), arguments.answers)
     _check_usage(arguments, [file for file, _ in consignments])
     if arguments.mapping_out is not None:
         read = _read_options(arguments)
         read = replace(read, sheet=arguments.goods_sheet or read.sheet)
-        write_mapping((consignments[0][0], *consignments[0][1]), read, arguments.mapping_out)
+        (first, lists), out = consignments[0], arguments.mapping_out
+        write_all_or_none((out, draft_mapping(first, lists, read).encode(), PRIVATE_FILE_MODE))
+        click.echo(f"wrote {out}: edit it, then import {first} with --mapping {out}")
         return
-    gateway = None if arguments.gateway is None else Gateway(arguments.gateway, arguments.iss, arguments.key)
+    gateway = None if arguments.gateway is None else gateway_at(arguments.gateway, arguments.iss, arguments.key)
     documents = {name: Path(path) for name, path in _pairs("--document", arguments.documents, str.rpartition).items()}
     options = replace(_options(arguments, documents, gateway), with_others=len(consignments) > 1)
-    schemas = _schemas(arguments.xsd)
-    jobs = []
     with progress_bar("documents") as progress:
-        for done, (file, goods) in enumerate(consignments, 1):
-            jobs.append(import_run.read_job(file, goods, options, schemas))
-            if progress is not None:
-                progress(done, len(consignments))
-    import_run.finish_reports(jobs, options)
+        jobs = import_run.read_jobs(consignments, options, arguments.xsd, progress)
     if arguments.mappings_folder is not None and (options.read.columns or options.overrides):
         save_mappings(arguments.mappings_folder, jobs)
     is_out_saved = "out" in saved or (arguments.saves_settings and gateway is not None)
-    _choose_folders(jobs, arguments.out, is_saved=is_out_saved)
+    import_run.choose_folders(jobs, arguments.out, is_saved=is_out_saved)
     _sign(jobs, arguments, options, documents, gateway)
-    _choose_folders(jobs, arguments.out, is_saved=is_out_saved)
+    import_run.choose_folders(jobs, arguments.out, is_saved=is_out_saved)
     written = [job for job in jobs if "state" not in job.report]
-    _write(written)
+    write_all_or_none(*import_run.files_to_write(written))
     for job in written:
         if job.out not in (None, arguments.out) and not is_out_saved:
             click.echo(f"{job.file}: saved in {job.out}, because {arguments.out} has files of this name", err=True)
@@ -319,36 +318,6 @@ def import_(**values: Any) -> None:
         each["ready"] and each.get("state", "final") in ("committed", "final", ALREADY_LODGED) for each in reports
     )
     raise SystemExit(0 if good else EXIT_UNAVAILABLE if unanswered else EXIT_FAILED)
-
-
-def _consignments(arguments: _Arguments) -> list[tuple[Path, tuple[Path, ...]]]:
-    """Return each file to import, with the lists that complete it."""
-    files = arguments.files
-    if arguments.goods or len(files) == 1:
-        return [(file, arguments.goods) for file in files]
-    options = _read_options(arguments)
-    lists = packing_lists(map(import_run.input_file, files), options)
-    # Files that are not joined would each take the answers for the first, and none those for the second.
-    if not lists and (numbered := [each for each in arguments.answers if re.match(r"file\d+\.", each)]):
-        lists = packing_lists(map(import_run.input_file, files), options, in_order=True)
-        if len(files) > 2 or lists != {0: [1]}:
-            stop(
-                f"--answer {numbered[0]}: only the files of one consignment are numbered, and these are not "
-                "recognised as one. Give INVOICE --goods PACKING-LIST, or import each file on its own",
-                EXIT_USAGE,
-            )
-    joined = {at for each in lists.values() for at in each}
-    return [(file, tuple(files[n] for n in lists.get(at, ()))) for at, file in enumerate(files) if at not in joined]
-
-
-def _choose_folders(jobs: list[ImportJob], out: Path | None, *, is_saved: bool) -> None:
-    """Consignments' files often have the same names. In a saved folder, or on a clash, each gets its own folder."""
-    for job in jobs:
-        job.out = out
-        if out is not None and (is_saved or import_run.is_name_taken(job, out)):
-            job.out = import_run.consignment_folder(job, out) if job.report["ready"] else None
-            if job.out is not None and job.statement is not None and job.statement.kind in import_run.NEW_VERSIONS:
-                job.out /= f"{import_run.AMENDMENT_PREFIX}{job.statement.id_hex:.12}"
 
 
 def _check_usage(arguments: _Arguments, files: list[Path]) -> None:
@@ -395,7 +364,7 @@ def _pairs(option: str, texts: tuple[str, ...], split: Callable[[str, str], tupl
 
 def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway | None) -> ImportOptions:
     fields = _fields(arguments.fields_path)
-    countries = {} if gateway is None else gateway.countries()
+    countries = {} if gateway is None else import_network.countries_at(gateway.url)
     return ImportOptions(
         format="" if arguments.document_format == _DETECT else arguments.document_format,
         home=arguments.home,
@@ -404,7 +373,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         ucr=arguments.ucr,
         overrides=_pairs("--set", arguments.overrides, str.partition),
         fields=fields,
-        documents={name: _sha256(path) for name, path in documents.items()},
+        documents={name: import_run.document_sha256(path) for name, path in documents.items()},
         amendment_reason=arguments.amendment_reason or arguments.correction_reason,
         finds_amended=gateway is not None,
         read=_read_options(arguments),
@@ -447,29 +416,6 @@ def _mapping(path: Path | None) -> dict[str, Any]:
         stop(f"{path}: {error}", EXIT_USAGE)
 
 
-def _sha256(path: Path) -> bytes:
-    try:
-        with path.open("rb") as file:
-            if path.stat().st_size > MAX_DOCUMENT_FILE_BYTES:
-                stop(f"{path}: too large: expected at most {MAX_DOCUMENT_FILE_BYTES} bytes", EXIT_USAGE)
-            return hashlib.file_digest(file, "sha256").digest()
-    except OSError as error:
-        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
-
-
-def _schemas(folder: Path | None) -> Any:
-    if folder is None:
-        return None
-    from comity._api.documents.formats.wco.schemas import SchemaUnusable, SchemaValidator
-
-    try:
-        return SchemaValidator(folder)
-    except SchemaUnusable as error:
-        stop(f"--xsd: {error}", EXIT_USAGE)
-    except OSError as error:
-        stop(f"--xsd: {error}", EXIT_UNAVAILABLE)
-
-
 def _sign(
     jobs: list[ImportJob],
     arguments: _Arguments,
@@ -484,46 +430,31 @@ def _sign(
     if arguments.named_keys or arguments.policy_path is not None:
         url = None if arguments.named_keys else arguments.gateway
         keys = keys_to_seal_to(url, arguments.policy_path, arguments.iss, arguments.key, arguments.named_keys)
+    sign = partial(_signed, private_key(arguments.key), arguments.iss)
     signing = SigningOptions(
-        arguments.key, arguments.iss, keys, arguments.in_the_open, arguments.attachments, documents
+        sign,
+        keys,
+        arguments.in_the_open,
+        arguments.attachments,
+        documents,
+        arguments.cites,
+        arguments.corrected_version,
     )
     reachable = gateway if options.authorities else None
     if reachable is None and arguments.correction_reason:
         stop("--correct needs the declaration's status, but the gateway does not answer: try again", EXIT_UNAVAILABLE)
-    earlier: dict[str, Candidate] = {}
-    for job in ready:
-        if not import_run.skip_if_lodged(job, earlier, reachable, options.ucr_secret):
-            import_run.fit_new_version(job, reachable, arguments.corrected_version)
-            if signing.leave_open and reachable is not None:
-                import_run.reveal_sealed_groups(job)
-            import_run.sign(job, signing, options, (*job.goods, *arguments.cites))
-        elif signing.attachments:
-            job.report["warnings"].append("the files of --attach were neither sent nor compared with the lodged ones")
+    import_run.sign_jobs(ready, signing, options, reachable)
 
 
-def _write(jobs: list[ImportJob]) -> None:
-    """Write all files or none, so that the same command can be run again after a mistake is corrected."""
-    outputs = [(job, job.out) for job in jobs if job.out is not None]
-    for job, folder in outputs:
-        try:
-            folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
-        except OSError as error:
-            stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
-        import_run.remove_unsigned_output(job, folder)
-    write_all_or_none(
-        *(
-            (folder / f"{job.file.stem}{suffix}", data, PRIVATE_FILE_MODE)
-            for job, folder in outputs
-            for suffix, data in import_run.output_files(job).items()
-        )
-    )
+def _signed(key: PrivateKey, declarant: str, kind: str, ucr: str, payload: Mapping[Any, Any]) -> Statement:
+    return signed_statement(key, kind, declarant, ucr, dict(payload))
 
 
 def _submit(gateway: Gateway, jobs: list[ImportJob], out: Path | None) -> bool:
     batch = [(job.report, job.statement, job.lodgement.uploads) for job in jobs if job.statement and job.lodgement]
     try:
         return bool(batch) and gateway.submit(batch)
-    except SystemExit:
+    except SystemExit, ProcedureError:
         _print_resend_advice(out)
         raise
 

@@ -19,6 +19,7 @@ ABSENT = (
     "structlog",
     "prometheus_client",
     "lxml",
+    "openpyxl",
     "reportlab",
     "segno",
     "fontTools",

@@ -134,7 +134,7 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
     if source != "openings":
         (folder / "out/wheat.openings").write_bytes(b"damaged")
     network = {"kz-kgd": "KZ", "cn-gacc": "CN"}
-    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
+    monkeypatch.setattr(import_network, "countries_at", lambda _: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(client))
 
     def again(data):
@@ -163,7 +163,7 @@ def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(fo
 
     client.declaration, client.find = declaration, lambda *_, **__: [{"subject": first["subject"]}]
     network = {"kz-kgd": "KZ", "cn-gacc": "CN"}
-    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
+    monkeypatch.setattr(import_network, "countries_at", lambda _: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(client))
     (folder / "out").rename(folder / "earlier")
     (folder / "declarant.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
@@ -193,7 +193,7 @@ def test_another_file_for_a_lodged_document_is_never_dropped_silently(folder, mo
 
     client.open_document = open_at_gateway
     network = {"kz-kgd": "KZ", "cn-gacc": "CN"}
-    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
+    monkeypatch.setattr(import_network, "countries_at", lambda _: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(client))
 
     def again():

@@ -84,7 +84,7 @@ def ledger(tmp_path, monkeypatch):
     monkeypatch.setenv("COMITY_SETTINGS", str(tmp_path / "settings/import.toml"))
     Path("key.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
     ledger, network = FakeSupplierClient(), {"kz-kgd": "KZ", "cn-gacc": "CN"}
-    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
+    monkeypatch.setattr(import_network, "countries_at", lambda _: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(ledger))
     monkeypatch.setattr(lodged_queries, "lodged_content", lambda _, ucr, *__: ledger.statements[ucr].payload["content"])
     monkeypatch.setattr(imports, "keys_to_seal_to", lambda *_: {name: key.public for name, key in KEYS.items()})
