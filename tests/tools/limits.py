@@ -87,7 +87,7 @@ SUBJECTS: dict[str, str] = {
     " api.gateway.files.erasures",
     "file to import": "api.documents.formats.interface api.documents.formats.model api.documents.formats.codes"
     " api.gateway.routes.records.formats"
-    " nodes.cli.declarations.imports",
+    " api.client.imports.jobs",
     "import report": "api.documents.formats.importing api.documents.formats.draft_problems",
     "importer's profile": "api.documents.formats.profile_file",
     "XML": "api.documents.formats.xml",
@@ -144,7 +144,7 @@ INTERNAL = """
     ledger.algorithms ledger.algorithms.es256
     ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.*
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
-    nodes.cli.declarations.import_run nodes.cli.declarations.inbound nodes.cli.files.attachments
+    nodes.cli.declarations.inbound nodes.cli.files.attachments
     nodes.cli.files.documents nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
     nodes.config.contexts nodes.demo.* nodes.validator.execution.* nodes.validator.finality.*
     nodes.validator.indexes.*

@@ -252,8 +252,8 @@ def _export_draft(
 def declaration_content(
     ucr: str, source: ExportSource, envelope_keys: Sequence[Path], attachments: Sequence[Path], archive_option: str
 ) -> Mapping[str, Any]:
+    from comity._api.client.present_content import content_from_archive, content_from_gateway
     from comity._api.documents.attachments.envelope import EnvelopePrivateKey
-    from comity._nodes.cli.declarations.export_draft import content_from_archive, content_from_gateway
 
     keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in envelope_keys]
     policy = None if source.policy_path is None else read_policy(source.policy_path)

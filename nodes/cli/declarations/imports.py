@@ -13,6 +13,12 @@ from typing import Any
 
 import click
 
+from comity._api.client.imports.gateway import Gateway
+from comity._api.client.imports.jobs import ImportJob, document_sha256, group_consignments, read_jobs
+from comity._api.client.imports.mappings import draft_mapping, save_mappings, saved_mappings
+from comity._api.client.imports.output import GOODS_SUFFIX, choose_folders, files_to_write
+from comity._api.client.imports.report_json import json_bytes
+from comity._api.client.imports.signing import ALREADY_LODGED, SigningOptions, sign_jobs
 from comity._api.documents.formats.importing import ImportOptions, format_names
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, ReadOptions
 from comity._api.documents.formats.previous_leg import PreviousLeg
@@ -32,13 +38,9 @@ from comity._ledger.parsing.toml_text import TomlText
 from comity._ledger.statement import Statement
 from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.csv_encoding import encoding_option
-from comity._nodes.cli.declarations import import_network, import_run, import_settings
+from comity._nodes.cli.declarations import import_network, import_settings
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
-from comity._nodes.cli.declarations.import_json import json_bytes
-from comity._nodes.cli.declarations.import_mapping import draft_mapping, save_mappings, saved_mappings
-from comity._nodes.cli.declarations.import_network import Gateway, gateway_at
 from comity._nodes.cli.declarations.import_report import show
-from comity._nodes.cli.declarations.import_run import ALREADY_LODGED, ImportJob, SigningOptions
 from comity._nodes.cli.files.envelope import keys_to_seal_to
 from comity._nodes.cli.keys import KEY, private_key, write_all_or_none
 from comity._nodes.cli.ledger import ledger_option
@@ -278,7 +280,7 @@ def import_(**values: Any) -> None:
     if arguments.goods or len(arguments.files) == 1:
         consignments = [(file, arguments.goods) for file in arguments.files]
     else:
-        consignments = import_run.consignments(arguments.files, _read_options(arguments), arguments.answers)
+        consignments = group_consignments(arguments.files, _read_options(arguments), arguments.answers)
     _check_usage(arguments, [file for file, _ in consignments])
     if arguments.mapping_out is not None:
         read = _read_options(arguments)
@@ -287,19 +289,23 @@ def import_(**values: Any) -> None:
         write_all_or_none((out, draft_mapping(first, lists, read).encode(), PRIVATE_FILE_MODE))
         click.echo(f"wrote {out}: edit it, then import {first} with --mapping {out}")
         return
-    gateway = None if arguments.gateway is None else gateway_at(arguments.gateway, arguments.iss, arguments.key)
+    gateway = (
+        None
+        if arguments.gateway is None
+        else import_network.gateway_at(arguments.gateway, arguments.iss, arguments.key)
+    )
     documents = {name: Path(path) for name, path in _pairs("--document", arguments.documents, str.rpartition).items()}
     options = replace(_options(arguments, documents, gateway), with_others=len(consignments) > 1)
     with progress_bar("documents") as progress:
-        jobs = import_run.read_jobs(consignments, options, arguments.xsd, progress)
+        jobs = read_jobs(consignments, options, arguments.xsd, progress)
     if arguments.mappings_folder is not None and (options.read.columns or options.overrides):
         save_mappings(arguments.mappings_folder, jobs)
     is_out_saved = "out" in saved or (arguments.saves_settings and gateway is not None)
-    import_run.choose_folders(jobs, arguments.out, is_saved=is_out_saved)
+    choose_folders(jobs, arguments.out, is_saved=is_out_saved)
     _sign(jobs, arguments, options, documents, gateway)
-    import_run.choose_folders(jobs, arguments.out, is_saved=is_out_saved)
+    choose_folders(jobs, arguments.out, is_saved=is_out_saved)
     written = [job for job in jobs if "state" not in job.report]
-    write_all_or_none(*import_run.files_to_write(written))
+    write_all_or_none(*files_to_write(written))
     for job in written:
         if job.out not in (None, arguments.out) and not is_out_saved:
             click.echo(f"{job.file}: saved in {job.out}, because {arguments.out} has files of this name", err=True)
@@ -373,7 +379,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         ucr=arguments.ucr,
         overrides=_pairs("--set", arguments.overrides, str.partition),
         fields=fields,
-        documents={name: import_run.document_sha256(path) for name, path in documents.items()},
+        documents={name: document_sha256(path) for name, path in documents.items()},
         amendment_reason=arguments.amendment_reason or arguments.correction_reason,
         finds_amended=gateway is not None,
         read=_read_options(arguments),
@@ -443,7 +449,7 @@ def _sign(
     reachable = gateway if options.authorities else None
     if reachable is None and arguments.correction_reason:
         stop("--correct needs the declaration's status, but the gateway does not answer: try again", EXIT_UNAVAILABLE)
-    import_run.sign_jobs(ready, signing, options, reachable)
+    sign_jobs(ready, signing, options, reachable)
 
 
 def _signed(key: PrivateKey, declarant: str, kind: str, ucr: str, payload: Mapping[Any, Any]) -> Statement:
@@ -462,7 +468,7 @@ def _submit(gateway: Gateway, jobs: list[ImportJob], out: Path | None) -> bool:
 def _print_resend_advice(folder: Path | None) -> None:
     """Explain how to send the saved statements later. Signing again would create different statements."""
     click.echo(
-        f"the signed statements are in {folder}: first upload each {import_run.GOODS_SUFFIX}, .envelope or .document "
+        f"the signed statements are in {folder}: first upload each {GOODS_SUFFIX}, .envelope or .document "
         "file with `comity attachment put --kind goods`, `envelope` or `document`, then send them with "
         "`comity submit`",
         err=True,

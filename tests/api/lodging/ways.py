@@ -157,7 +157,7 @@ def by_connector(world, folder, event, form, batch):
 
 # For each caller: the module that prepares and seals for it, and how it is driven.
 CALLERS = {
-    "command": ("nodes/cli/declarations/import_run.py", by_command),
+    "command": ("api/client/imports/signing.py", by_command),
     "python": ("api/client/sdk/lodging.py", by_python),
     "console": ("api/gateway/routes/files/sealing.py", by_console),
     "connector": ("api/connect/inputs/signing.py", by_connector),

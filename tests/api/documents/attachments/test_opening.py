@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from comity._api.client.inbound.comparison import _LocalComparison
+from comity._api.client.present_content import content_from_gateway
 from comity._api.connect.content import ContentOpener
 from comity._api.connect.errors import BadMessageError
 from comity._api.documents.attachments.opening import open_sealed
@@ -13,7 +14,6 @@ from comity._api.tables.contents import GivenFiles, complete_contents
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import sign_statement
-from comity._nodes.cli.declarations.export_draft import content_from_gateway
 from comity._nodes.cli.files.envelope import _open_locally, envelope_open
 from tests.support.commands import run_command
 from tests.support.tables.log import KEYS, SECRET_NAME, UCR, built, lodged, rows, sealed_for

@@ -5,7 +5,7 @@ import json
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from comity._nodes.cli.declarations.import_json import json_bytes
+from comity._api.client.imports.report_json import json_bytes
 
 KEYS = st.sampled_from(["documents", "elements", 'a"\n', "小麦"])
 VALUES = st.recursive(

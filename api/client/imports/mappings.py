@@ -4,13 +4,13 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from comity._api.client.imports.jobs import ImportJob, input_file
 from comity._api.documents.formats import registry, tabular
 from comity._api.documents.formats.errors import FormatError, MissingExtraError, with_encoding_advice
 from comity._api.documents.formats.interface import ReadOptions
 from comity._api.documents.formats.tabular.saved import files_to_save, load_saved
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
-from comity._nodes.cli.declarations.import_run import ImportJob, input_file
 
 
 def saved_mappings(folder: Path | None) -> list[Mapping[str, Any]]:
