@@ -60,22 +60,6 @@ class Problem:
         )
 
 
-@dataclass(frozen=True, slots=True)
-class Vocabulary:
-    """The words in which a report says what became of its values."""
-
-    words: Sequence[str] = tuple(each.value for each in ValueDisposition)
-    word_for: Callable[[Value], str] = lambda value: value.fate.value
-
-
-@dataclass(frozen=True, slots=True)
-class Request:
-    """What a file asks for. `kind` is that of the statement, or is empty if the file names an unknown one."""
-
-    kind: str
-    reason: str = ""
-
-
 class Value:
     """One element, attribute or cell. `to` arguments name a field of the model, such as `items[0].value`."""
 
@@ -155,6 +139,22 @@ class Value:
         shown = self.text if len(self.text) <= MAX_SHOWN_CHARS else self.text[: MAX_SHOWN_CHARS - 1] + "…"
         entry = {"path": self.path, "line": self.line, "value": shown, "fate": self.report.vocabulary.word_for(self)}
         return entry | {name: text for name, text in (("to", self.to), ("why", self.why)) if text}
+
+
+@dataclass(frozen=True, slots=True)
+class Vocabulary:
+    """The words in which a report says what became of its values."""
+
+    words: Sequence[str] = tuple(each.value for each in ValueDisposition)
+    word_for: Callable[[Value], str] = lambda value: value.fate.value
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """What a file asks for. `kind` is that of the statement, or is empty if the file names an unknown one."""
+
+    kind: str
+    reason: str = ""
 
 
 class Report:
