@@ -87,14 +87,14 @@ SUBJECTS: dict[str, str] = {
     " api.gateway.files.erasures",
     "file to import": "api.documents.formats.interface api.documents.formats.model api.documents.formats.codes"
     " api.gateway.routes.records.formats"
-    " nodes.cli.declarations.imports",
+    " api.client.imports.jobs",
     "import report": "api.documents.formats.importing api.documents.formats.draft_problems",
     "importer's profile": "api.documents.formats.profile_file",
-    "national XML": "api.documents.formats.xml",
+    "XML": "api.documents.formats.xml",
     "Chinese declaration and receipt": "api.documents.formats.decmessage.*",
     "EAEU declaration": "api.documents.formats.r055.*",
     "spreadsheet or CSV invoice": "api.documents.formats.tabular.[cghnsvw]*",
-    "WCO XML": "api.documents.formats.wco.xml_reader api.documents.formats.wco.units api.documents.formats.wco.schemas",
+    "XML Schemas for WCO": "api.documents.formats.wco.schemas",
     "reference table (CSV)": "api.gateway.reference_tables",
     "MQTT message": "api.bridge.report",
     "camera's post": "api.bridge.drivers.cameras.capture",
@@ -144,7 +144,7 @@ INTERNAL = """
     ledger.algorithms ledger.algorithms.es256
     ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.*
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
-    nodes.cli.declarations.import_run nodes.cli.declarations.inbound_recorder nodes.cli.files.attachments
+    nodes.cli.declarations.inbound nodes.cli.files.attachments
     nodes.cli.files.documents nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
     nodes.config.contexts nodes.demo.* nodes.validator.execution.* nodes.validator.finality.*
     nodes.validator.indexes.*

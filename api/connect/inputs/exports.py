@@ -30,7 +30,7 @@ from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
 from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.wco.importer import AMEND, LODGE
+from comity._api.documents.formats.preparing import AMEND, LODGE
 from comity._contracts.declaration.record import REJECTED, Content, Declaration
 from comity._contracts.kernel.machine import SYSTEM
 from comity._ledger.tlog.entry import Genesis
@@ -161,7 +161,7 @@ class ExportPlanner:
             result = import_file(file, replace(options, read=read_options(source, self._tables)))
         except FormatError as error:
             raise BadMessageError(refusal_text(error)) from error
-        if not result.ready and result.fits:
+        if not result.ready:
             raise BadMessageError(f"{problems_text(result.problems)}. `comity import --report` shows the whole report")
         return result
 

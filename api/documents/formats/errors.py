@@ -15,7 +15,8 @@ class FormatError(ValueError):
     """A file is refused. `code` is stable, `found` names the file's format, and `where` the element, line or cell.
 
     Codes: `unknown_format`, `unsupported_format`, `unsupported_version`, `malformed`, `encoding`, `doctype`,
-    `too_large`, `too_deep`, `too_many`, `bad_table`, `bad_option`, `missing_extra`.
+    `too_large`, `too_deep`, `too_many`, `bad_table`, `bad_option`, `missing_extra`. Of WCO XML also `not_wco`,
+    `namespace`, `instruction`, `mixed` and `schema`.
     """
 
     def __init__(self, code: str, message: Message, *, found: str = "", where: str = "") -> None:
@@ -51,3 +52,8 @@ def require(module: str) -> ModuleType:
         return importlib.import_module(module)
     except ImportError as error:
         raise MissingExtraError(module.partition(".")[0]) from error
+
+
+def with_encoding_advice(refusal: object) -> str:
+    """Return the text of a file's refusal, with the option if it asks for the encoding."""
+    return f"{refusal}; the option is --encoding" if "`encoding`" in str(refusal) else str(refusal)

@@ -8,6 +8,7 @@ import json
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -251,15 +252,15 @@ def _export_draft(
 def declaration_content(
     ucr: str, source: ExportSource, envelope_keys: Sequence[Path], attachments: Sequence[Path], archive_option: str
 ) -> Mapping[str, Any]:
+    from comity._api.client.present_content import content_from_archive, content_from_gateway
     from comity._api.documents.attachments.envelope import EnvelopePrivateKey
-    from comity._nodes.cli.declarations.export_draft import content_from_archive, content_from_gateway
 
     keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in envelope_keys]
     policy = None if source.policy_path is None else read_policy(source.policy_path)
     try:
         if source.gateway and source.participant_id and source.directory is None and not attachments:
             with open_client(source.gateway, source.participant_id, source.key) as client:
-                content = content_from_gateway(client, ucr, keys, policy)
+                content = content_from_gateway(client, ucr, keys, policy, partial(click.echo, err=True))
         elif source.directory is not None and policy is not None and source.gateway is None:
             content = content_from_archive(_history(source.directory, policy, ucr), ucr, keys, attachments)
         else:

@@ -33,7 +33,7 @@ def client(tmp_path, monkeypatch):
         found.submit(tales.signed(1, (f"declaration.{event}", who, payload), c.UCR).raw, "final")
     for module in ("inbound", "inbound_comparison"):
         monkeypatch.setattr(f"comity._nodes.cli.declarations.{module}.open_client", lambda *_: nullcontext(found))
-    monkeypatch.setattr("comity._nodes.cli.declarations.inbound_recorder.proven_envelope_keys", lambda *_: PUBLIC)
+    monkeypatch.setattr("comity._api.client.inbound.recorder.proven_envelope_keys", lambda *_: PUBLIC)
     monkeypatch.setattr("comity._nodes.cli.declarations.inbound.read_policy", lambda _: b"policy")
     monkeypatch.chdir(tmp_path)
     run_command("keys", "new", "key")
@@ -100,7 +100,7 @@ def test_the_ucr_comes_from_the_draft_and_must_agree_with_the_option(client, tmp
 @pytest.mark.parametrize(
     ("data", "message"),
     [
-        (b"<DEC_RESULT>", "bad.xml: receipt of China's single window: line 1: expected well-formed XML"),
+        (b"<DEC_RESULT>", "bad.xml: receipt of China's single window: line 1, column 13: expected well-formed XML"),
         (receipt("P", number="940520261000000018"), "--ucr: expected the files of one import declaration"),
         (example("cn-import.xml"), "bad.xml: give --policy to seal its values"),
     ],
