@@ -1,9 +1,12 @@
 """Reads the small files that users name, and raises the errors of `failures`. The light install is enough."""
 
 import stat
+from collections.abc import Callable
 from pathlib import Path
 
 from comity._api.runtime.failures import UnavailableError, UsageError
+from comity._ledger.errors import LedgerError
+from comity._ledger.parsing.text import decode_pem
 from comity._ledger.tlog.entry import Genesis
 
 # Input files are untrusted, so at most this much is read of one that should be small.
@@ -46,3 +49,11 @@ def read_genesis(path: Path) -> Genesis:
         return Genesis.decode(read_small_file(path))
     except LedgerError as error:
         raise UsageError(f"{path}: is not a genesis record: {error}") from error
+
+
+def read_pem[Key](path: Path, parse: Callable[[bytes], Key]) -> Key:
+    """Read a key from a PEM file with `parse`. Exit with an error if the file is invalid."""
+    try:
+        return parse(decode_pem(read_small_file(path)))
+    except LedgerError as error:
+        raise UsageError(f"{path}: {error}") from error

@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.client.error_kinds import is_proxy_error, unknown_ca_hint
 from comity._ledger import cbor
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity._nodes.cli.dry_run import is_dry_run
-from comity._nodes.cli.gateway_errors import is_proxy_error, unknown_ca_hint
 from comity._nodes.cli.keys import KEY, private_key
 from comity._nodes.cli.ledger import (
     announce_signer,
@@ -86,34 +86,6 @@ def connect(url: str, participant_id: str | None = None, key: KeyLocation | None
             )
     with http.Client(url, signer=signer, retry=retry) as client:
         yield client
-
-
-def checkpoint_for(client: Client, policy: bytes) -> bytes:
-    """Fetch the gateway's newest checkpoint for this policy, with extra cosignatures if the policy requires them.
-
-    Raises LedgerError if the checkpoint is invalid for any reason but a missing quorum, and the client's errors.
-    """
-    from comity._ledger.errors import Untrue
-    from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-
-    note = client.checkpoint()
-    try:
-        verify_checkpoint(note, parse_policy(policy))
-    except Untrue as error:
-        if error.code != "quorum_not_met":
-            raise
-        return _further_checkpoint(client, note)
-    return note
-
-
-def _further_checkpoint(client: Client, note: bytes) -> bytes:
-    """Fetch the newest checkpoint with extra cosignatures, or return `note` if the gateway has none."""
-    from comity._api.client import http
-
-    try:
-        return client.checkpoint(further=True)
-    except http.NotFound:
-        return note
 
 
 @contextmanager

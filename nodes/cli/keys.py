@@ -15,7 +15,7 @@ from typing import Any
 
 import click
 
-from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.input_files import read_pem, read_small_file
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, name_of
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, write_new_file
 from comity._ledger.errors import LedgerError
@@ -23,7 +23,7 @@ from comity._ledger.keys import loader
 from comity._ledger.keys.loader import KeyLocation, parse_key_location
 from comity._ledger.keys.token import PinRefused, describe_token, make_token_key
 from comity._ledger.keys.token_uri import SCHEME, TokenUri
-from comity._ledger.parsing.text import decode_pem, decode_text
+from comity._ledger.parsing.text import decode_text
 from comity._ledger.paths import exists
 from comity._ledger.tlog.checkpoint import log_verifier
 from comity._ledger.tlog.note import format_vkey, parse_vkey
@@ -70,14 +70,6 @@ class _KeyLocationType(click.ParamType[KeyLocation]):
 
 
 KEY = _KeyLocationType()
-
-
-def read_pem[Key](path: Path, parse: Callable[[bytes], Key]) -> Key:
-    """Read a key from a PEM file with `parse`. Exit with an error if the file is invalid."""
-    try:
-        return parse(decode_pem(read_small_file(path)))
-    except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def private_key(place: KeyLocation) -> PrivateKey:

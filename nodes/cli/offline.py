@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
-from comity._api.runtime.input_files import read_policy, read_small_file
-from comity._ledger.paths import is_dir
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.trust_files import has_advice, stale_policy_hint
+from comity._nodes.exit_status import EXIT_USAGE
 from comity._nodes.terminal import unfiltered
 
 if TYPE_CHECKING:
-    from comity._ledger.tlog.checkpoint import Checkpoint
+    pass
 
 PROGRESS_S = 2.0
 # The failures that an outdated policy file can cause.
@@ -91,38 +91,6 @@ def likely_time_unit(at_ms: int) -> str:
     return ""
 
 
-def read_archive(
-    directory: Path, policy_path: Path, size: int | None, take: Callable[[Iterator[bytes], int], None]
-) -> Checkpoint:
-    """Call `take` with an archive's entries and the number of them to use, and return the archive's checkpoint.
-
-    Exit with an error if the entries do not match a checkpoint that both authorities cosigned.
-    """
-    from comity._ledger.archive.entries import read_checkpoint, read_entries
-    from comity._ledger.errors import LedgerError
-    from comity._ledger.store.interface import StoreUnavailable
-    from comity._ledger.tlog.policy import parse_policy
-
-    policy = parse_policy(read_policy(policy_path))
-    if not is_dir(directory):
-        stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
-    try:
-        checkpoint = read_checkpoint(directory, policy)
-    except LedgerError as error:
-        stop(f"{directory}: {error}", EXIT_FAILED)
-    wanted = checkpoint.size if size is None else size
-    if wanted > checkpoint.size:
-        stop(f"--size: expected at most {checkpoint.size}, got {wanted}", EXIT_USAGE)
-    try:
-        with progress_bar("entries") as progress:
-            take(read_entries(directory, checkpoint, progress), wanted)
-    except StoreUnavailable as error:
-        stop(str(error), EXIT_UNAVAILABLE)
-    except LedgerError as error:
-        stop(f"{directory}: {error}", EXIT_FAILED)
-    return checkpoint
-
-
 def policy_option[F: Callable[..., Any]](command: F) -> F:
     """Add the required option `--policy`."""
     return click.option(
@@ -144,37 +112,6 @@ def genesis_option[F: Callable[..., Any]](command: F) -> F:
         help="The network's genesis.cbor, from the same trusted source as the policy. With it, the command accepts "
         "validators that joined later.",
     )(command)
-
-
-def follow_membership(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes) -> bytes:
-    """Return the policy under which the checkpoint is final, following membership changes. Raises LedgerError.
-
-    Without a genesis record, `policy` is returned unchanged. `changes` are signed, so their source need not be trusted.
-    """
-    from comity._ledger.tlog.entry import Genesis
-    from comity._ledger.tlog.policy_succession import policy_for_checkpoint
-    from comity._ledger.tlog.signed_changes import split_chain
-
-    if genesis_path is None:
-        return policy
-    return policy_for_checkpoint(note, policy, Genesis.decode(read_small_file(genesis_path)), split_chain(changes))
-
-
-def has_advice(message: str) -> bool:
-    """Return whether a message about missing signatures says already what is wrong with the trust file."""
-    from comity._ledger.tlog.policy_rules import OTHER_LEDGER_ADVICE
-
-    # All other advice names this command, however it is worded.
-    return "comity trust" in message or OTHER_LEDGER_ADVICE in message
-
-
-def stale_policy_hint(policy: Path | str) -> str:
-    """Return advice for a user whose policy file may name validators or log keys that have been replaced."""
-    return (
-        f"If validators or a log key were replaced, {policy} may be for a different period. Use a trust file, "
-        "which covers every period: `comity trust create` makes one, and `comity trust update` adds later "
-        "changes"
-    )
 
 
 @contextmanager

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.client.error_kinds import is_proxy_error
 from comity._api.client.planning import corridor_in_force
 from comity._api.protocol.conditions import OUTAGES, Condition
 from comity._api.runtime.input_files import read_policy
@@ -36,7 +37,6 @@ from comity._nodes.cli.corridor import place_of_post
 from comity._nodes.cli.csv_encoding import encoding_option
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.enrol_request import requested_key
-from comity._nodes.cli.gateway_errors import is_proxy_error
 from comity._nodes.cli.keys import private_key, read_public_key, write_all_or_none, write_new
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, stop

@@ -38,7 +38,7 @@ from comity._ledger.archive.recheck import next_slice
 from comity._ledger.audit.periods.audit import audit_period, load_start
 from comity._ledger.audit.periods.states import KeptStates, with_paths
 from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.cli.archives.periods import enrolled_keys
+from comity._nodes.archives.periods import enrolled_keys
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.benchmarks.machine import describe_commit, describe_machine

@@ -11,7 +11,7 @@ from comity._contracts.queries.figures.carriers import CarrierComparison, Carrie
 from comity._contracts.queries.figures.scales import ScaleComparison, ScaleResult
 from comity._contracts.queries.period_figures import PeriodFigures
 from comity._ledger.audit.attention import Category
-from comity._nodes.cli.archives.report import summary
+from comity._nodes.archives.report import summary
 from tests.support.commands import run_command
 from tests.support.paths import ROOT
 

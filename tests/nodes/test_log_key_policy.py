@@ -18,7 +18,7 @@ KZ = "kz-kgd"
 
 @pytest.fixture(autouse=True)
 def _no_wait_for_the_key_history(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity._nodes.cli.following.HISTORY_WAIT_S", 0)
+    monkeypatch.setattr("comity._api.client.following.HISTORY_WAIT_S", 0)
 
 
 def gateway() -> SimpleNamespace:

@@ -118,11 +118,11 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     source = "".join(path.read_text() for path in (folder / "audit_html.py", *folder.glob("report/*.py")))
     names = {*re.findall(r"""(?:texts|self)\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
     names |= {f"interval.{name}" for name in INTERVALS} | {f"check.{check.name.lower()}" for check in AuditCheck}
-    words = (ROOT / "nodes/cli/archives/attention.py").read_text()
+    words = (ROOT / "nodes/archives/attention.py").read_text()
     names |= {f"attention.{name}" for name in re.findall(r"""_text\(\S+ ["'](\w+)["']""", words)}
-    words = (ROOT / "nodes/cli/archives/periods.py").read_text()
+    words = (ROOT / "nodes/archives/periods.py").read_text()
     names |= {f"period.{name}" for name in re.findall(r'text_of\("(\w+)"', words)}
-    words = (ROOT / "nodes/cli/archives/coverage.py").read_text()
+    words = (ROOT / "nodes/archives/coverage.py").read_text()
     names |= {f"coverage.{name}" for name in re.findall(r"""text_of\(["'](\w+)""", words)}
     names |= {f"attention.count.{category}" for category in Category}
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}

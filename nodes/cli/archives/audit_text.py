@@ -5,15 +5,13 @@ from typing import TYPE_CHECKING
 
 import click
 
+from comity._api.runtime.trust_files import stale_policy_hint
 from comity._ledger.audit.report import AuditCheck
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import signed_text
-from comity._nodes.cli.archives.attention import text_lines
-from comity._nodes.cli.archives.coverage import Coverage
-from comity._nodes.cli.archives.periods import scope_sentences
-from comity._nodes.cli.offline import (
-    stale_policy_hint,
-)
+from comity._nodes.archives.attention import text_lines
+from comity._nodes.archives.coverage import Coverage
+from comity._nodes.archives.periods import scope_sentences
 
 if TYPE_CHECKING:
     from comity._ledger.audit.run import AuditReport

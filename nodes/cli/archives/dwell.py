@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._nodes.cli.archives.coverage import Coverage, partial_option
+from comity._nodes.archives.coverage import Coverage
 from comity._nodes.cli.archives.figure_options import (
     check_indexed_post,
     days_of,
@@ -18,6 +18,7 @@ from comity._nodes.cli.archives.figure_options import (
     utc_offset_option,
     zone_name,
 )
+from comity._nodes.cli.archives.options import partial_option
 from comity._nodes.cli.days import chosen_days
 from comity._nodes.cli.offline import policy_option
 
@@ -61,7 +62,7 @@ def dwell_command(
     """
     from comity._contracts.queries import dwell
     from comity._contracts.queries.archive_index.set_aside import DWELL_TIMES
-    from comity._nodes.cli.archives.index import IndexedArchive
+    from comity._nodes.archives.index import IndexedArchive
 
     utc_offset_min = chosen_days(first, last, utc_offset_min).utc_offset_min
     days = days_of(first, last, dwell.MAX_DAYS)

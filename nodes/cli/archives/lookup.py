@@ -20,8 +20,9 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists
 from comity._ledger.time_format import SHORT, time_text
-from comity._nodes.cli.archives.coverage import Coverage, partial_option
+from comity._nodes.archives.coverage import Coverage
 from comity._nodes.cli.archives.figure_options import index_options
+from comity._nodes.cli.archives.options import partial_option
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.keys import write_new
@@ -35,7 +36,7 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 if TYPE_CHECKING:
     from comity._api.client.http import Client
     from comity._contracts.queries.day_range import DayRange
-    from comity._nodes.cli.archives.archive_lookup import ArchiveLookup
+    from comity._nodes.archives.lookup import ArchiveLookup
 
 # A copy of the list in api.gateway.records.lookup, which the light install cannot import. A test compares the two.
 KINDS = ("ucr", "number", "kz_number", "cn_number", "mrn", "container", "seal", "vehicle", "truck", "participant")
@@ -157,7 +158,7 @@ def _print_reliance(
     allow_partial: bool,
 ) -> int:
     """Print the crossings that relied on a signer, and return the exit status."""
-    from comity._nodes.cli.archives.archive_lookup import ArchiveLookup
+    from comity._nodes.archives.lookup import ArchiveLookup
 
     coverage = None
     if isinstance(source, ArchiveLookup):
@@ -247,7 +248,7 @@ def _open_source(
             stop("--as and --key apply only to --gateway: an archive is read offline", EXIT_USAGE)
         if policy_path is None:
             stop("--archive needs --policy: the keys that you trust", EXIT_USAGE)
-        from comity._nodes.cli.archives.archive_lookup import open_archive
+        from comity._nodes.archives.lookup import open_archive
 
         with open_archive(archive, policy_path, index_folder, keep_index=not no_index) as found:
             yield found

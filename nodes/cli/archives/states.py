@@ -1,31 +1,26 @@
 """The commands `comity state`: export and verify the states from which `comity audit --from` begins."""
 
 import json
-import secrets
-from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from comity._api.runtime.input_files import read_policy
-from comity._ledger.errors import LedgerError, Misuse
+from comity._ledger.errors import Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_dir
-from comity._nodes.cli.archives.coverage import Coverage
-from comity._nodes.cli.archives.periods import PLACE, Span, exit_on_error, size_at, states_of
-from comity._nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
+from comity._nodes.archives.coverage import Coverage
+from comity._nodes.archives.periods import Span, size_at
+from comity._nodes.archives.reading import archive_errors, states_of
+from comity._nodes.cli.archives.options import PLACE
+from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import policy_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity._api.client.http import Client
-    from comity._ledger.archive.reader import VerifiedLog
     from comity._ledger.audit.periods.states import KeptStates
-    from comity._ledger.tlog.checkpoint import Checkpoint
-    from comity._ledger.tlog.entry import BlockRecord
-    from comity._ledger.tlog.policy import Policy
 
 _folder = click.Path(path_type=Path, file_okay=False)
 _archive_argument = click.argument("directory", metavar="ARCHIVE", type=_folder)
@@ -78,18 +73,22 @@ def export_command(
     from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE
     from comity._ledger.audit.periods.export import export_states, month_ends, open_segments
     from comity._ledger.tlog.policy import parse_policy
-    from comity._nodes.cli.archives.later_release import exit_on_later_format
+    from comity._nodes.archives.later_release import exit_on_later_format
+    from comity._nodes.archives.reading import verified_log
+    from comity._nodes.archives.states import _row, download_present_state
 
     kept = states_of(directory, folder)
     if gateway is not None or participant_id is not None:
         if gateway is None or participant_id is None or place is not None:
             stop("to download the present state, give --gateway, --as and --key, and omit --at", EXIT_USAGE)
         with open_client(gateway, participant_id, key) as client:
-            _print(kept, [_download(client, gateway, read_policy(policy_path), kept)], "written", "", as_json)
+            _print(
+                kept, [download_present_state(client, gateway, read_policy(policy_path), kept)], "written", "", as_json
+            )
         return
     policy = parse_policy(read_policy(policy_path))
-    with exit_on_error(directory, EXIT_FAILED), exit_on_later_format(), progress_bar("entries") as progress:
-        log, _ = _log_of(directory, policy)
+    with archive_errors(directory, EXIT_FAILED), exit_on_later_format(), progress_bar("entries") as progress:
+        log, _ = verified_log(directory, policy)
         sizes = list(month_ends(log, 0)) if place is None else [size_at(log, place, is_end=True)]
         if isinstance(place, Span) and (coverage := Coverage(*place, log.reach_ms)).is_failure:
             stop(f"{coverage.sentence()} To export the last state, pass --at {log.size}", EXIT_UNAVAILABLE)
@@ -122,16 +121,18 @@ def verify_command(directory: Path, policy_path: Path, folder: Path | None, as_j
     from comity._ledger.audit.periods.export import open_segments, proven_record
     from comity._ledger.audit.periods.states import WrongState
     from comity._ledger.tlog.policy import parse_policy
-    from comity._nodes.cli.archives.later_release import exit_on_later_format
+    from comity._nodes.archives.later_release import exit_on_later_format
+    from comity._nodes.archives.reading import verified_log
+    from comity._nodes.archives.states import _row
 
     kept, policy = states_of(directory, folder), parse_policy(read_policy(policy_path))
     rows: list[dict[str, Any]] = []
     if not is_dir(kept.folder):
         stop(f"{kept.folder}: there is no such directory", EXIT_UNAVAILABLE)
-    with exit_on_error(directory), exit_on_later_format():
+    with archive_errors(directory), exit_on_later_format():
         for size in kept.sizes():
             try:
-                checkpoint = _log_of(directory, policy)[1]
+                checkpoint = verified_log(directory, policy)[1]
                 kept.require_within(size, checkpoint.size)
                 record = proven_record(ArchiveFolder(directory), checkpoint, size)
                 kept.verify(size, record)
@@ -139,94 +140,9 @@ def verify_command(directory: Path, policy_path: Path, folder: Path | None, as_j
                 reason = str(error) if str(kept.folder) in str(error) else f"{kept.path(size)}: {error}"
                 stop(f"{reason}. The {len(rows)} states before it are valid", EXIT_FAILED)
             rows.append(_row(kept, size, record))
-        if damage := open_segments(kept, _log_of(directory, policy)[0]).damage():
+        if damage := open_segments(kept, verified_log(directory, policy)[0]).damage():
             stop(f"{damage}. It only slows down an audit, and `comity state export` repairs it", EXIT_FAILED)
     _print(kept, rows, "valid", "has no states", as_json)
-
-
-def fetch_states(client: Client, directory: Path, policy: bytes, progress: Callable[[int, int], None]) -> None:
-    """Add the states of the gateway's backup to ARCHIVE.states. A failure is only a warning."""
-    from comity._api.client.errors import ClientError
-    from comity._api.client.state_export import StatesDownload
-    from comity._ledger.tlog.policy import parse_policy
-
-    try:
-        StatesDownload(client, states_of(directory, None), _log_of(directory, parse_policy(policy))[0], progress).run()
-    except (ClientError, LedgerError, OSError) as error:
-        click.echo(f"warning: {directory} is up to date, but its states were not fetched: {error}", err=True)
-
-
-def add_due_state(
-    directory: Path,
-    policy: bytes,
-    progress: Callable[[int, int], None] | None = None,
-    *,
-    create: bool = False,
-    all_months: bool = False,
-) -> None:
-    """Add the next finished month, or all of them, to ARCHIVE.states, if that folder exists or `create` is set.
-
-    A program that runs again soon takes one month at a time, so that it returns to fetching. A failure is only a
-    warning: the archive is complete without its states. Each run also checks one older state's file, chosen at random.
-    """
-    from comity._ledger.audit.periods.export import due_month_end, export_states, month_ends
-    from comity._ledger.tlog.policy import parse_policy
-
-    kept = states_of(directory, None)
-    if not create and not is_dir(kept.folder):
-        return
-    try:
-        parsed = parse_policy(policy)
-        log, _ = _log_of(directory, parsed)
-        if due := due_month_end(kept, log):
-            from comity._contracts.audit.replay import ContractReplay
-
-            sizes = [due, *month_ends(log, due)] if all_months else [due]
-            for size in export_states(directory, parsed, ContractReplay(), kept, sizes, progress):
-                click.echo(f"{kept.path(size)}: saved the state at the end of a month", err=True)
-    except (LedgerError, OSError) as error:
-        click.echo(f"warning: {directory} is up to date, but its monthly state was not saved: {error}", err=True)
-        return
-    try:
-        if sizes := kept.sizes():
-            kept.check_file(secrets.choice(sizes))
-    except (LedgerError, OSError) as error:
-        advice = "delete it and the later states, and they are made again"
-        click.echo(f"warning: {directory} is up to date, but {error}: {advice}", err=True)
-
-
-def warn_of_repairs(directory: Path, files: int) -> None:
-    if files:
-        click.echo(f"warning: {directory}: {files} old files were damaged or missing, and were fetched again", err=True)
-
-
-def _download(client: Client, gateway: str, policy: bytes, kept: KeptStates) -> dict[str, Any]:
-    from comity._api.client.state_export import download_state
-    from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-    from comity._nodes.cli.following import followed
-
-    def checkpoint() -> Checkpoint:
-        return verify_checkpoint(checkpoint_for(client, policy), parse_policy(policy))
-
-    with exit_on_error(gateway, EXIT_FAILED), progress_bar("parts") as progress:
-        policy = followed(client, policy)
-        return _row(kept, *download_state(client, checkpoint, kept, progress))
-
-
-def _log_of(directory: Path, policy: Policy) -> tuple[VerifiedLog, Checkpoint]:
-    from comity._ledger.archive.entries import read_checkpoint
-    from comity._ledger.archive.proofs import ArchiveFolder
-    from comity._ledger.archive.reader import VerifiedLog
-
-    if not is_dir(directory):
-        stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
-    checkpoint = read_checkpoint(directory, policy)
-    return VerifiedLog(ArchiveFolder(directory), checkpoint), checkpoint
-
-
-def _row(kept: KeptStates, size: int, record: BlockRecord) -> dict[str, Any]:
-    block = {"height": record.height, "time_ms": record.time_ms, "state_root": record.state_root.hex()}
-    return {"file": str(kept.path(size)), "bytes": kept.path(size).stat().st_size, "entries": size, **block}
 
 
 def _print(kept: KeptStates, rows: list[dict[str, Any]], verdict: str, nothing: str, as_json: bool) -> None:

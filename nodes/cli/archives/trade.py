@@ -13,8 +13,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._nodes.cli.archives.coverage import Coverage, partial_option
+from comity._nodes.archives.coverage import Coverage
 from comity._nodes.cli.archives.figure_options import check_indexed_post, index_options, post_option, tonnes
+from comity._nodes.cli.archives.options import partial_option
 from comity._nodes.cli.offline import MONTH, policy_option, stop
 from comity._nodes.exit_status import EXIT_USAGE
 
@@ -73,7 +74,7 @@ def trade_command(
     from comity._contracts.queries.archive_index.set_aside import SUMS
     from comity._contracts.queries.dwell import encode_report
     from comity._contracts.queries.figures.trade import BILATERAL, TRANSIT
-    from comity._nodes.cli.archives.index import IndexedArchive
+    from comity._nodes.archives.index import IndexedArchive
 
     months, flow = _months(first, last), TRANSIT if transit else BILATERAL
 

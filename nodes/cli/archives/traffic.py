@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._nodes.cli.archives.coverage import Coverage, partial_option
+from comity._nodes.archives.coverage import Coverage
 from comity._nodes.cli.archives.figure_options import (
     check_indexed_post,
     days_of,
@@ -19,6 +19,7 @@ from comity._nodes.cli.archives.figure_options import (
     utc_offset_option,
     zone_name,
 )
+from comity._nodes.cli.archives.options import partial_option
 from comity._nodes.cli.days import chosen_days
 from comity._nodes.cli.offline import policy_option
 
@@ -66,7 +67,7 @@ def traffic_command(
     from comity._contracts.queries.archive_index.set_aside import SUMS
     from comity._contracts.queries.figures.crossings import traffic_report
     from comity._contracts.queries.figures.lanes import scale_view
-    from comity._nodes.cli.archives.index import IndexedArchive
+    from comity._nodes.archives.index import IndexedArchive
 
     utc_offset_min = chosen_days(first, last, utc_offset_min).utc_offset_min
     days = days_of(first, last, _LONGEST_PERIOD_DAYS)

@@ -8,6 +8,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 from comity._api.bridge.checks import BridgeCheckResult as Result
+from comity._api.client.error_kinds import is_retryable, unknown_ca_hint
 from comity._api.client.errors import ClientError, NotFound
 from comity._api.client.http import Client
 from comity._api.client.planning import corridor_in_force
@@ -41,7 +42,6 @@ from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.atomic_files import lock_exclusively
 from comity._ledger.errors import LedgerError
 from comity._ledger.paths import exists, is_dir
-from comity._nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity._nodes.config.connect import IMPORT_KINDS, kinds_line
 
 # Fields that a message brings along without a path for them.

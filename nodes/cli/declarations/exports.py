@@ -14,18 +14,20 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.client.following import checkpoint_for
 from comity._api.documents.formats.registry import formats
-from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.input_files import read_pem, read_policy
+from comity._api.runtime.trust_files import follow_membership
 from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_dir
-from comity._nodes.cli.archives.coverage import partial_option
-from comity._nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
+from comity._nodes.cli.archives.options import partial_option
+from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
-from comity._nodes.cli.keys import read_pem, write_new
-from comity._nodes.cli.offline import DAY, canonical_identifier, follow_membership, genesis_option, progress_bar, stop
+from comity._nodes.cli.keys import write_new
+from comity._nodes.cli.offline import DAY, canonical_identifier, genesis_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -207,7 +209,7 @@ def _export_tables(
 ) -> None:
     from comity._api.documents.attachments.envelope import EnvelopePrivateKey
     from comity._api.tables.contents import GatewayFiles
-    from comity._nodes.cli.archives.tables import TableRequest, export_tables, given_files
+    from comity._nodes.archives.tables import TableRequest, export_tables, given_files
 
     if source.directory is None or source.policy_path is None or out is None:
         stop(f"--format {file_format} needs DIRECTORY, --policy, and a folder as --out", EXIT_USAGE)
@@ -281,10 +283,10 @@ def _export_archive(
     key: KeyLocation | None,
     as_json: bool,
 ) -> None:
+    from comity._api.client.following import followed
     from comity._ledger.archive.export import export_archive
     from comity._ledger.archive.recheck import next_slice
-    from comity._nodes.cli.archives.states import add_due_state, fetch_states, warn_of_repairs
-    from comity._nodes.cli.following import followed
+    from comity._nodes.archives.states import add_due_state, fetch_states, warn_of_repairs
 
     with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
         try:
@@ -355,7 +357,7 @@ def _subject(mrn: str | None, ucr: str | None) -> str:
 
 def _history(directory: Path, policy: bytes, subject: str) -> History:
     from comity._api.documents.history import read_archive
-    from comity._nodes.cli.archives.later_release import exit_on_later_format
+    from comity._nodes.archives.later_release import exit_on_later_format
 
     try:
         with exit_on_later_format(), progress_bar("entries") as progress:

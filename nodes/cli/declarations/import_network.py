@@ -2,12 +2,12 @@
 
 from typing import TYPE_CHECKING
 
+from comity._api.client.error_kinds import is_retryable
 from comity._api.client.imports.gateway import Gateway
 from comity._api.client.lodged import authority_countries
 from comity._api.documents.formats.preparing import LODGE
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import connect, open_client, require_contract_versions
-from comity._nodes.cli.gateway_errors import is_retryable
 
 if TYPE_CHECKING:
     pass

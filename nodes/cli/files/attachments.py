@@ -8,6 +8,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.error_kinds import is_retryable
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, replace_file
 from comity._ledger.errors import LedgerError
@@ -19,7 +20,6 @@ from comity._ledger.parsing.text import UnparsableInput, decode_text
 from comity._ledger.paths import exists
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import connect, gateway_option, open_client, signer_options
-from comity._nodes.cli.gateway_errors import is_retryable
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_all_or_none, write_new
 from comity._nodes.cli.offline import likely_time_unit, stop

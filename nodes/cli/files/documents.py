@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.input_files import read_pem, read_policy, read_small_file
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
@@ -25,7 +25,7 @@ from comity._nodes.cli.connection import (
 )
 from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key, read_pem, write_new
+from comity._nodes.cli.keys import private_key, write_new
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.text import printable_line

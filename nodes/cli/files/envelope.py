@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.input_files import read_pem, read_policy, read_small_file
 from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
@@ -29,7 +29,7 @@ from comity._nodes.cli.connection import (
 )
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key, read_pem, write_all_or_none, write_new
+from comity._nodes.cli.keys import private_key, write_all_or_none, write_new
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.payload_files import payload_of_file

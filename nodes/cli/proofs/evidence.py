@@ -218,7 +218,7 @@ def _compare(archives: tuple[Path, Path], policy_paths: tuple[Path, ...], out: P
     from comity._ledger.errors import LedgerError
     from comity._ledger.evidence.builder import conflicting_heads
     from comity._ledger.evidence.bundle import SignedHead
-    from comity._nodes.cli.archives.comparison import compare_archives
+    from comity._nodes.archives.comparison import compare_archives
 
     found = compare_archives(archives, policy_paths)
     click.echo(json.dumps(found.as_dict(), indent=2) if as_json else found.sentence)

@@ -72,9 +72,9 @@ def history_command(contract: str) -> click.Command:
 def _read_archive(
     directory: Path, policy_path: Path, index_folder: Path | None, no_index: bool, contract: str, subject: str
 ) -> list[dict[str, Any]]:
-    from comity._nodes.cli.archives.coverage import Coverage
-    from comity._nodes.cli.archives.index import IndexedArchive
-    from comity._nodes.cli.archives.record_history import history_of
+    from comity._nodes.archives.coverage import Coverage
+    from comity._nodes.archives.index import IndexedArchive
+    from comity._nodes.archives.record_history import history_of
 
     with closing(IndexedArchive(directory, policy_path, None, index_folder, not no_index)) as archive:
         statements = archive.ask(lambda index: list(history_of(index, archive.source, contract, subject)))

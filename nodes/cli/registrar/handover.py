@@ -115,7 +115,7 @@ def handover_steps(client: Any, held: TrustFile, register: MembershipRegister, g
 
 def _settled_membership(client: Any) -> dict[str, Any]:
     """Return the gateway's membership, after a short wait for it to notice and sign a key that was just retired."""
-    from comity._nodes.cli.following import HISTORY_WAIT_S, RETRY_PAUSE_S
+    from comity._api.client.following import HISTORY_WAIT_S, RETRY_PAUSE_S
 
     started_s = time.monotonic()
     while True:

@@ -8,6 +8,7 @@ with the old policy file. A newer decision that the gateway hides cannot be dete
 from dataclasses import replace
 from typing import Any
 
+from comity._api.client.following import authority_of, present_trust
 from comity._contracts.governance.changes import Fields, change_of, fields_of, topic_of
 from comity._contracts.governance.extra_cosigners import TOPIC
 from comity._contracts.governance.payloads import CHANGE_3, propose_schema
@@ -21,7 +22,6 @@ from comity._ledger.tlog.policy import format_policy, is_trust_file, parse_polic
 from comity._ledger.tlog.proof_check import Verdict, check_proof
 from comity._ledger.tlog.signed_changes import verify_chain
 from comity._ledger.tlog.trust import TrustFile, TrustPolicy, trust_policy
-from comity._nodes.cli.following import authority_of, present_trust
 from comity._nodes.config import ConfigError
 from comity._nodes.validator.membership.member_policy import (
     extra_cosigners,

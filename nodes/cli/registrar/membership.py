@@ -29,6 +29,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 import click
 from click.core import ParameterSource
 
+from comity._api.client.following import authority_of, present_trust
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.proxies import is_loopback
 from comity._ledger.atomic_files import replace_file, write_new_file
@@ -54,7 +55,6 @@ from comity._ledger.tlog.signed_changes import (
 )
 from comity._ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, signed_changes_of, trust_policy
 from comity._nodes.cli.connection import gateway_option, open_client
-from comity._nodes.cli.following import authority_of, present_trust
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
 from comity._nodes.cli.offline import majority_option

@@ -36,11 +36,13 @@ from typing import TYPE_CHECKING
 import click
 
 from comity._api.protocol.conditions import CONDITION_TYPES
+from comity._api.runtime.stop_signals import StopRequest
 from comity._api.runtime.store_record import StoreRecord
 from comity._ledger.errors import Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_vacant
-from comity._nodes.cli.archives.mirror import Mirror, StopRequest, recheck_option
+from comity._nodes.archives.mirror import Mirror
+from comity._nodes.cli.archives.mirror import recheck_option
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.contexts.defaults import first_ready
 from comity._nodes.cli.help.group import OrderedGroup

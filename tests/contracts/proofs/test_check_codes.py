@@ -6,10 +6,10 @@ from dataclasses import replace
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from comity._api.runtime.trust_files import stale_policy_hint
 from comity._ledger.cbor import encode
 from comity._ledger.tlog.note import format_vkey
 from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.cli.offline import stale_policy_hint
 from tests.support.browser.cases import Case, good
 from tests.support.commands import run_command
 from tests.support.harnesses.signed_chain import POLICY

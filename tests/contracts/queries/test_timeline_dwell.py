@@ -6,7 +6,7 @@ from comity._contracts.audit.replay import ObservedReplay
 from comity._contracts.queries.dwell import DwellLogReader, figures
 from comity._contracts.queries.timeline_dwell import read_executing
 from comity._ledger.audit.run import audit_archive
-from comity._nodes.cli.archives.report.collector import ReportCollector
+from comity._nodes.archives.report.collector import ReportCollector
 from comity._nodes.validator.indexes.log_index import AT, PREFIX, LogIndex
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import CN, FAR, T1

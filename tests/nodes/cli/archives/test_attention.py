@@ -20,7 +20,7 @@ from comity._ledger import cbor
 from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY, Attention, Category, Notice
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
-from comity._nodes.cli.archives.attention import describe, text_lines
+from comity._nodes.archives.attention import describe, text_lines
 from tests.support.certificates.witness import PLATE, TRAILER, WitnessedPost
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c

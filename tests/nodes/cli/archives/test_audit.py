@@ -14,8 +14,8 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.evidence.bundle import Claim, decode_evidence
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import Genesis
+from comity._nodes.archives.audit import program_id
 from comity._nodes.cli import offline
-from comity._nodes.cli.archives.audit import program_id
 from tests.support.commands import assert_refused, run_command
 from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyChain
 from tests.support.ledger.archives import edit, entries_of, flip, write_archive
@@ -199,7 +199,7 @@ def test_a_saved_audit_of_another_program_or_a_missing_one_is_a_usage_error_with
     assert run(tmp_path, world, "--since", tmp_path / "none").exit_code == 2
     assert run(tmp_path, world, "--since", tmp_path / "missing").exit_code == 3
     assert run(tmp_path, world, "--save", tmp_path / "no" / "where").exit_code == 3
-    monkeypatch.setattr("comity._nodes.cli.archives.audit.program_id", lambda: "comity 9 0")
+    monkeypatch.setattr("comity._nodes.archives.audit.program_id", lambda: "comity 9 0")
     result = run(tmp_path, world, "--since", state)
     assert result.exit_code == 2
     assert "audit from the beginning" in result.output

@@ -12,10 +12,10 @@ from comity._contracts.queries.dwell import INTERVALS
 from comity._contracts.queries.period_figures import PeriodFigures
 from comity._ledger.audit.report import AuditCheck, AuditReport, Fault
 from comity._ledger.tlog.key_periods import KeyPeriod
-from comity._nodes.cli.archives.audit_html import AuditPageHeader, audit_page
-from comity._nodes.cli.archives.report.charts import MAX_BARS
-from comity._nodes.cli.archives.report.markup import Texts
-from comity._nodes.cli.archives.report.traffic import add_trade
+from comity._nodes.archives.report.charts import MAX_BARS
+from comity._nodes.archives.report.markup import Texts
+from comity._nodes.archives.report.page import AuditPageHeader, audit_page
+from comity._nodes.archives.report.traffic import add_trade
 
 HEADING = AuditPageHeader("archive", "kz.policy", "00" * 32, "comity 0.1.0 test")
 HOSTILE = "</td><script>alert(1)</script><img src=x onerror=alert(2)>\x00\x1b[2J\ud800&lt;"

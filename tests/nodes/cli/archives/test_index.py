@@ -24,10 +24,10 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.note import NoteSigner
+from comity._nodes.archives.index import IndexedArchive, index_path
+from comity._nodes.archives.last_read import last_read_path, load_last_read
+from comity._nodes.archives.lookup import open_archive
 from comity._nodes.cli.archives import index as _index
-from comity._nodes.cli.archives.archive_lookup import open_archive
-from comity._nodes.cli.archives.index import IndexedArchive, index_path
-from comity._nodes.cli.archives.last_read import last_read_path, load_last_read
 from tests.nodes.cli.archives.lookup_support import LookupPool
 from tests.support.commands import run_command
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day, use_released_contracts

@@ -16,7 +16,7 @@ from comity._ledger.errors import Malformed
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import parse_entry
-from comity._nodes.cli.archives.later_release import exit_on_later_format
+from comity._nodes.archives.later_release import exit_on_later_format
 from tests.support.commands import run_command
 from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.signed_chain import COSIGNERS, POLICY

@@ -13,7 +13,7 @@ from comity._ledger.chain.store_keys import STATE
 from comity._ledger.errors import Malformed, Untrue
 from comity._ledger.state.statestream import state_chunks
 from comity._ledger.tlog.checkpoint import Checkpoint
-from comity._nodes.cli.archives.states import add_due_state
+from comity._nodes.archives.states import add_due_state
 from tests.nodes.cli.archives.quarter_support import ARCHIVE, audit, state
 from tests.nodes.cli.archives.quarter_support import in_a_copy as in_a_copy
 from tests.nodes.cli.archives.quarter_support import quarter as quarter
@@ -29,7 +29,7 @@ def test_months_audited_by_different_releases_join_into_the_full_report(quarter,
     assert state("export") == []
     Path("periods").mkdir()
     for month, first, end in zip(quarter.months, (0, *quarter.ends), quarter.ends, strict=False):
-        monkeypatch.setattr("comity._nodes.cli.archives.audit.program_id", lambda month=month: f"comity {month}")
+        monkeypatch.setattr("comity._nodes.archives.audit.program_id", lambda month=month: f"comity {month}")
         result = audit("--from", month, "--to", month, "--allow-partial", "--save", f"periods/{month}", "--json")
         report = json.loads(result.stdout)
         assert (report["period"]["first"], report["period"]["end"], report["entries"]) == (first, end, end - first)

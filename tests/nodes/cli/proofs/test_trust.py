@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity._api.client.following import followed
 from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._api.documents.certificates.check_summary import not_checked
 from comity._contracts.proofs.certificate_check import check_certificate
@@ -22,7 +23,6 @@ from comity._ledger.evidence.check import check_evidence
 from comity._ledger.state.status_proof import STATUS_START
 from comity._ledger.tlog.membership import Step, StepAction
 from comity._ledger.tlog.trust import TrustFile
-from comity._nodes.cli.following import followed
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.ledger.periods import DAY_MS, KZ, Periods, invented, three_periods

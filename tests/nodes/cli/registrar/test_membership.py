@@ -200,7 +200,7 @@ def test_a_policy_with_a_log_key_that_was_replaced_is_not_written(
     waits = known | {"waiting": True, "proposal": "kz-kgd/9", "value": "11" * 32}
     keys = [known | {"proposal": "kz-kgd/7", "value": "00" * 32}] if replaced else [known, waits]
     first_day = TrustFile(Genesis.decode(office.genesis_path.read_bytes()), "kz-kgd")
-    monkeypatch.setattr("comity._nodes.cli.following.HISTORY_WAIT_S", 0)
+    monkeypatch.setattr("comity._api.client.following.HISTORY_WAIT_S", 0)
     client = SimpleNamespace(
         trust_file=first_day.encode, membership=lambda: {"changes": []}, governance=lambda: {"keys": keys}
     )

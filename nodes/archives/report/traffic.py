@@ -9,9 +9,9 @@ from comity._api.messages.formatting import word
 from comity._contracts.queries.dwell import day_number, day_of
 from comity._contracts.queries.period_figures import PeriodFigures, ReportedCrossing
 from comity._ledger.audit.review import Review
-from comity._nodes.cli.archives.report import markup
-from comity._nodes.cli.archives.report.charts import add_daily_bars
-from comity._nodes.cli.archives.report.markup import Texts, add_section, add_table, add_text
+from comity._nodes.archives.report import markup
+from comity._nodes.archives.report.charts import add_daily_bars
+from comity._nodes.archives.report.markup import Texts, add_section, add_table, add_text
 
 _MAX_HEADINGS = 10
 _MAX_LISTED_DAYS = 31

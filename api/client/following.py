@@ -4,6 +4,7 @@ import time
 from dataclasses import replace
 from typing import Any
 
+from comity._api.client.http import Client
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.note import parse_note
 from comity._ledger.tlog.policy import is_trust_file, parse_policy
@@ -69,3 +70,31 @@ def present_trust(client: Any, first: TrustFile) -> TrustFile | None:
 def authority_of(found: TrustFile, policy: bytes) -> str | None:
     """Return the authority that has, or once had, a log key of a policy."""
     return found.authority_of(log.key.public_key for log in parse_policy(policy).logs)
+
+
+def checkpoint_for(client: Client, policy: bytes) -> bytes:
+    """Fetch the gateway's newest checkpoint for this policy, with extra cosignatures if the policy requires them.
+
+    Raises LedgerError if the checkpoint is invalid for any reason but a missing quorum, and the client's errors.
+    """
+    from comity._ledger.errors import Untrue
+    from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
+
+    note = client.checkpoint()
+    try:
+        verify_checkpoint(note, parse_policy(policy))
+    except Untrue as error:
+        if error.code != "quorum_not_met":
+            raise
+        return _further_checkpoint(client, note)
+    return note
+
+
+def _further_checkpoint(client: Client, note: bytes) -> bytes:
+    """Fetch the newest checkpoint with extra cosignatures, or return `note` if the gateway has none."""
+    from comity._api.client import http
+
+    try:
+        return client.checkpoint(further=True)
+    except http.NotFound:
+        return note

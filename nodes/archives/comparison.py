@@ -5,16 +5,19 @@ used, because nothing has verified them.
 """
 
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
 
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy
-from comity._ledger.archive.entries import read_checkpoint
+from comity._ledger.archive.entries import read_checkpoint, read_entries
 from comity._ledger.errors import LedgerError
 from comity._ledger.merkle import Frontier, leaf_hash
+from comity._ledger.paths import is_dir
+from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.cli.offline import read_archive
@@ -80,3 +83,30 @@ def _size_and_policy(archive: Path, policy_paths: Sequence[Path]) -> tuple[int, 
         with suppress(LedgerError):
             return read_checkpoint(archive, policy).size, path
     return 0, policy_paths[0]
+
+
+def _read_archive(
+    directory: Path, policy_path: Path, size: int | None, take: Callable[[Iterator[bytes], int], None]
+) -> Checkpoint:
+    """Call `take` with an archive's entries and the number of them to use, and return the archive's checkpoint.
+
+    Exit with an error if the entries do not match a checkpoint that both authorities cosigned.
+    """
+    policy = parse_policy(read_policy(policy_path))
+    if not is_dir(directory):
+        raise UnavailableError(f"{directory}: there is no such directory")
+    try:
+        checkpoint = read_checkpoint(directory, policy)
+    except LedgerError as error:
+        raise RefusedError(f"{directory}: {error}") from error
+    wanted = checkpoint.size if size is None else size
+    if wanted > checkpoint.size:
+        raise UsageError(f"--size: expected at most {checkpoint.size}, got {wanted}")
+    try:
+        with progress_bar("entries") as progress:
+            take(read_entries(directory, checkpoint, progress), wanted)
+    except StoreUnavailable as error:
+        raise UnavailableError(str(error)) from error
+    except LedgerError as error:
+        raise RefusedError(f"{directory}: {error}") from error
+    return checkpoint

@@ -8,7 +8,7 @@ from xml.etree.ElementTree import Element, SubElement
 from comity._contracts.queries.audit_figures import DurationHistogram
 from comity._contracts.queries.dwell import MINUTE_MS
 from comity._ledger.safe_text import escape_controls
-from comity._nodes.cli.archives.report.markup import Texts, add_text, date_label
+from comity._nodes.archives.report.markup import Texts, add_text, date_label
 
 MAX_BARS = 400
 CHART_WIDTH, CHART_HEIGHT = 720, 200

@@ -21,12 +21,11 @@ from comity._ledger.time_format import SHORT, time_text
 from comity._ledger.tlog.agreed_cosigners import parse_agreed
 from comity._ledger.tlog.key_periods import KeyPeriod
 from comity._ledger.tlog.proof_check import Verdict
-from comity._nodes.cli.archives import attention as _attention
-from comity._nodes.cli.archives.coverage import Coverage
-from comity._nodes.cli.archives.periods import scope_sentences
-from comity._nodes.cli.archives.report import comparisons, summary, traffic
-from comity._nodes.cli.archives.report.charts import add_daily_bars, add_daily_waits
-from comity._nodes.cli.archives.report.markup import (
+from comity._nodes.archives.coverage import Coverage
+from comity._nodes.archives.periods import scope_sentences
+from comity._nodes.archives.report import comparisons, summary, traffic
+from comity._nodes.archives.report.charts import add_daily_bars, add_daily_waits
+from comity._nodes.archives.report.markup import (
     Texts,
     add_section,
     add_table,
@@ -35,6 +34,7 @@ from comity._nodes.cli.archives.report.markup import (
     new_page,
     page_bytes,
 )
+from comity._nodes.cli.archives import attention as _attention
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500

@@ -13,8 +13,10 @@ import click
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.kinds import ENVELOPE, GOODS
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.rare_collections import rare_collections
+from comity._api.runtime.trust_files import follow_membership
 from comity._api.tables.builder import update_tables
 from comity._api.tables.contents import FileSource, GivenFiles, complete_contents
 from comity._api.tables.database import TablesDatabase
@@ -28,11 +30,10 @@ from comity._ledger.installation import install_command
 from comity._ledger.paths import descendants, exists, is_dir, is_file
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-from comity._nodes.cli.archives.coverage import Coverage
-from comity._nodes.cli.archives.later_release import exit_on_later_format
-from comity._nodes.cli.offline import follow_membership, progress_bar, stop
+from comity._nodes.archives.coverage import Coverage
+from comity._nodes.archives.later_release import exit_on_later_format
+from comity._nodes.cli.offline import progress_bar
 from comity._nodes.cli.text import printable_line
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _LIBRARIES = {"xlsx": "openpyxl", "parquet": "pyarrow"}
 
@@ -107,17 +108,17 @@ def export_tables(
     """Verify the archive's checkpoint, write the tables and report, or exit with an error."""
     first, last = request.days
     if first and last and first > last:
-        stop(f"--to: expected {first} or later, got {last}", EXIT_USAGE)
+        raise UsageError(f"--to: expected {first} or later, got {last}")
     if exists(request.folder) and not is_dir(request.folder):
-        stop(f"--out: {request.folder} is a file: expected a folder for the tables", EXIT_USAGE)
+        raise UsageError(f"--out: {request.folder} is a file: expected a folder for the tables")
     if request.folder.suffix.lower() in (".csv", ".xlsx") and not exists(request.folder):
-        stop(f"--out: expected a folder, which gets one file for each table, got {request.folder}", EXIT_USAGE)
+        raise UsageError(f"--out: expected a folder, which gets one file for each table, got {request.folder}")
     library = _LIBRARIES.get(request.file_format)
     if library is not None and importlib.util.find_spec(library) is None:
         advice = f"use csv, or run {install_command('tables')}"
-        stop(f"--format {request.file_format} needs {library}: {advice}", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"--format {request.file_format} needs {library}: {advice}")
     if not is_dir(archive):
-        stop(f"{archive}: there is no such directory", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{archive}: there is no such directory")
     policy = read_policy(policy_path)
     try:
         note = ArchiveFolder(archive).checkpoint()
@@ -127,12 +128,12 @@ def export_tables(
             coverage = Coverage.of_days(first, last, VerifiedLog(ArchiveFolder(archive), checkpoint).reach_ms)
             result = write_tables(archive, checkpoint, request)
     except Misuse as error:
-        stop(str(error), EXIT_USAGE)
+        raise UsageError(str(error)) from error
     except LedgerError as error:
         advice = f". If the tables were built from another ledger, delete {request.database}"
-        stop(f"{archive}: {error}{advice if code_of(error) == 'log_differs' else ''}", EXIT_FAILED)
+        raise RefusedError(f"{archive}: {error}{advice if code_of(error) == 'log_differs' else ''}") from error
     except OSError as error:
-        stop(f"{error.filename or request.folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{error.filename or request.folder}: {error.strerror or error}") from error
     with coverage.stated(as_json, request.allow_partial):
         _print(request, result, as_json)
 

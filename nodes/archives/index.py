@@ -31,6 +31,7 @@ from pathlib import Path
 
 import click
 
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy
 from comity._contracts.queries.archive_index.index import CONTENT_VERSION, ArchiveIndex
 from comity._ledger.archive.checked_store import CheckedStore, StoreBusy, StoreDamaged
@@ -40,10 +41,9 @@ from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.paths import exists, is_dir
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
-from comity._nodes.cli.archives.last_read import LastRead, last_read_path, load_last_read, save_last_read
-from comity._nodes.cli.archives.later_release import exit_on_later_format
-from comity._nodes.cli.offline import progress_bar, stop
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.archives.last_read import LastRead, last_read_path, load_last_read, save_last_read
+from comity._nodes.archives.later_release import exit_on_later_format
+from comity._nodes.cli.offline import progress_bar
 
 _SECRET_BYTES = 32
 # That release derived the secret from its program's id, and kept the last checkpoint only inside the index.
@@ -93,9 +93,9 @@ class IndexedArchive:
         self._directory = directory
         self._policy = parse_policy(read_policy(policy_path))
         if not is_dir(directory):
-            stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
+            raise UnavailableError(f"{directory}: there is no such directory")
         if folder is not None and folder.resolve().is_relative_to(directory.resolve()):
-            stop(f"--index: {folder} is inside the archive, which must contain no other files", EXIT_USAGE)
+            raise UsageError(f"--index: {folder} is inside the archive, which must contain no other files")
         self.source = ArchiveFolder(directory)
         self._size = size
         self._path = index_path(directory, folder) if keep else None
@@ -104,7 +104,7 @@ class IndexedArchive:
         with self._exit_on_error():
             self._read_checkpoint()
         if size is not None and size > self.checkpoint.size:
-            stop(f"--size: expected at most {self.checkpoint.size}, got {size}", EXIT_USAGE)
+            raise UsageError(f"--size: expected at most {self.checkpoint.size}, got {size}")
         try:
             # An index that is built anew between two questions must not end at a later block.
             self.size = self._size = self.ask(lambda index: index.size)
@@ -223,6 +223,6 @@ class IndexedArchive:
             with exit_on_later_format():
                 yield
         except (StoreUnavailable, OSError) as error:
-            stop(str(error), EXIT_UNAVAILABLE)
+            raise UnavailableError(str(error)) from error
         except LedgerError as error:
-            stop(f"{self._directory}: {str(error).replace(f'{self._directory}: ', '')}", EXIT_FAILED)
+            raise RefusedError(f"{self._directory}: {str(error).replace(f'{self._directory}: ', '')}") from error

@@ -7,7 +7,7 @@ from comity._contracts.queries.figures.carriers import MIN_TRIPS, CarrierResult
 from comity._contracts.queries.figures.scales import LIMIT_PPM, SCALE_TRIPS, ScaleResult
 from comity._contracts.queries.figures.weighings import MILLION
 from comity._contracts.queries.period_figures import PeriodFigures
-from comity._nodes.cli.archives.report.markup import Texts, add_section, add_subjects, add_table, add_text, date_label
+from comity._nodes.archives.report.markup import Texts, add_section, add_subjects, add_table, add_text, date_label
 
 
 def scale_listing(texts: Texts, result: ScaleResult) -> str:

@@ -25,15 +25,10 @@ from typing import NamedTuple
 
 import click
 
+from comity._api.runtime.failures import UnavailableError
 from comity._ledger.time_format import SHORT, time_text
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
 _DAY_MS = 86_400_000
-
-partial_option = click.option(
-    "--allow-partial", is_flag=True, help="Succeed even if the archive ends before a past period does."
-)
 
 
 class Coverage(NamedTuple):
@@ -99,7 +94,7 @@ class Coverage(NamedTuple):
         """Exit if a past period is not covered."""
         if self.is_failure and not allow_partial:
             advice = "update it, or accept a part of the period with --allow-partial"
-            stop(f"the archive ends before the period does: {advice}", EXIT_UNAVAILABLE)
+            raise UnavailableError(f"the archive ends before the period does: {advice}")
 
     @contextmanager
     def stated(self, as_json: bool, allow_partial: bool) -> Iterator[None]:

@@ -1,28 +1,24 @@
 """The part of `comity audit` that checks one period, or joins saved ones: its options, and the words of its report."""
 
-import datetime
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
-from comity._ledger.errors import LedgerError, Malformed, Misuse
+from comity._api.runtime.failures import UnavailableError, UsageError
+from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.paths import is_dir, matching
-from comity._nodes.cli.archives.coverage import Coverage
-from comity._nodes.cli.offline import DAY, MONTH, stop
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.archives.coverage import Coverage
+from comity._nodes.archives.reading import archive_errors, states_of
 
 if TYPE_CHECKING:
     from comity._contracts.audit.movement_review import RecordObserver
     from comity._ledger.archive.reader import VerifiedLog
-    from comity._ledger.audit.periods.states import KeptStates
     from comity._ledger.audit.report import AuditReport
 
 _DAY_MS = 86_400_000
-_MAX_ENTRY_DIGITS = 12
 
 
 class Span(NamedTuple):
@@ -30,28 +26,6 @@ class Span(NamedTuple):
 
     from_ms: int
     until_ms: int
-
-
-class _PlaceType(click.ParamType[Span | int]):
-    name = "MONTH|DAY|ENTRIES"
-
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Span | int:
-        from comity._ledger.archive.reader import next_month_ms
-
-        text = str(value).strip()
-        if text.isascii() and text.isdigit() and len(text) <= _MAX_ENTRY_DIGITS:
-            return int(text)
-        for kind, end_ms in ((DAY, lambda from_ms: from_ms + _DAY_MS), (MONTH, next_month_ms)):
-            try:
-                from_ms = int(kind.convert(text, param, ctx).replace(tzinfo=datetime.UTC).timestamp()) * 1000
-            except click.BadParameter:
-                continue
-            return Span(from_ms, end_ms(from_ms))
-        expected = "a month such as 2027-01, a day such as 2027-01-31, or a number of entries"
-        raise click.BadParameter(f"expected {expected}, got {text[:40]!r}", ctx, param)
-
-
-PLACE = _PlaceType()
 
 
 def size_at(log: VerifiedLog, place: Span | int, *, is_end: bool) -> int:
@@ -63,40 +37,10 @@ def size_at(log: VerifiedLog, place: Span | int, *, is_end: bool) -> int:
     return place
 
 
-def states_of(directory: Path, folder: Path | None) -> KeptStates:
-    from comity._ledger.audit.periods.states import KeptStates, default_folder
-
-    if folder is not None and folder.resolve().is_relative_to(directory.resolve()):
-        stop(
-            f"{folder} is inside the archive, which must contain no other files: choose a folder outside it", EXIT_USAGE
-        )
-    return KeptStates(folder or default_folder(directory))
-
-
 def enrolled_keys(record: bytes) -> list[bytes]:
     from comity._contracts.registry.record import decode_participant
 
     return [key.cose_key for key in decode_participant(record).keys]
-
-
-@contextmanager
-def exit_on_error(directory: Path | str, wrong_state_status: int = EXIT_USAGE) -> Iterator[None]:
-    from comity._ledger.audit.periods.states import WrongState
-    from comity._ledger.store.interface import StoreUnavailable
-
-    try:
-        yield
-    except WrongState as error:
-        advice = "`comity state verify` names the first wrong file. Replace it, or delete it and those after it"
-        stop(f"{error}. {advice}", wrong_state_status)
-    except Misuse as error:
-        stop(str(error), EXIT_USAGE)
-    except StoreUnavailable as error:
-        stop(str(error), EXIT_UNAVAILABLE)
-    except LedgerError as error:
-        stop(f"{directory}: {str(error).replace(f'{directory}: ', '')}", EXIT_FAILED)
-    except OSError as error:
-        stop(f"{error.filename or directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
 def prepare_period(
@@ -114,9 +58,9 @@ def prepare_period(
     from comity._ledger.audit.periods.audit import audit_period, load_start
 
     if isinstance(first, Span) and isinstance(last, Span) and first.from_ms >= last.until_ms:
-        stop("--from is after --to", EXIT_USAGE)
+        raise UsageError("--from is after --to")
     kept = states_of(directory, folder)
-    with exit_on_error(directory):
+    with archive_errors(directory):
         log = VerifiedLog(ArchiveFolder(directory), ArchiveTree(directory).checkpoint)  # the audit checks its signers
         wanted = 0 if first is None else size_at(log, first, is_end=False)
         end = None if last is None else size_at(log, last, is_end=True)
@@ -127,7 +71,7 @@ def prepare_period(
         )
         if wanted >= (log.size if end is None else end):
             if coverage.is_failure:
-                stop(f"{coverage.sentence()} Update {directory}", EXIT_UNAVAILABLE)
+                raise UnavailableError(f"{coverage.sentence()} Update {directory}")
             raise Misuse(f"{directory} has no block in that period. {coverage.sentence()}")
         size = kept.latest(wanted)
         if size < wanted:
@@ -146,7 +90,7 @@ def prepare_join(directory: Path, folder: Path | None, paths: Sequence[Path]) ->
     from comity._ledger.audit.periods.results import SavedPeriod
 
     kept = states_of(directory, folder)
-    with exit_on_error(directory):
+    with archive_errors(directory):
         files = [each for path in paths for each in (matching(path, "[!.]*") if is_dir(path) else [path])]
         try:
             periods = [SavedPeriod(each) for each in files if each in paths or each.suffix != ".html"]

@@ -17,12 +17,12 @@ from comity._api.documents.inbound.value_gaps import (
 )
 from comity._api.gateway.files.storage.file_format import decode_stored
 from comity._api.messages.formatting import decimal
+from comity._api.runtime.input_files import read_pem
 from comity._ledger.paths import is_dir, is_file, matching
-from comity._nodes.cli.archives.coverage import Coverage
-from comity._nodes.cli.archives.report import markup
-from comity._nodes.cli.archives.report.markup import Texts, add_section, add_table, add_text
-from comity._nodes.cli.archives.tables import given_files
-from comity._nodes.cli.keys import read_pem
+from comity._nodes.archives.coverage import Coverage
+from comity._nodes.archives.report import markup
+from comity._nodes.archives.report.markup import Texts, add_section, add_table, add_text
+from comity._nodes.archives.tables import given_files
 
 _STORED_FILE = "??/" + "[0-9a-f]" * 64
 _RATE_DIGITS = 4  # significant ones

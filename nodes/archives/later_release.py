@@ -5,6 +5,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NoReturn
 
+from comity._api.runtime.failures import UnavailableError
 from comity._contracts.releases import ReleaseNeeded, check_genesis
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
@@ -12,12 +13,10 @@ from comity._ledger.audit.report import AuditCheck, AuditReport, FaultCode
 from comity._ledger.errors import LedgerError
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import Genesis, LaterBlockRecord
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
 
 def stop_as_not_verified(reason: str) -> NoReturn:
-    stop(f"Not verified: it claims a later format; this archive needs a newer release: {reason}", EXIT_UNAVAILABLE)
+    raise UnavailableError(f"Not verified: it claims a later format; this archive needs a newer release: {reason}")
 
 
 @contextmanager

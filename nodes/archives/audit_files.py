@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from comity._nodes.cli.archives.coverage import Coverage
+from comity._nodes.archives.coverage import Coverage
 
 if TYPE_CHECKING:
     from comity._api.documents.inbound.value_gaps import ValueComparison
@@ -18,7 +18,7 @@ def write_annex(
     path: Path, values: ValueComparison, report: AuditReport, coverage: Coverage, language: str, unwritten: list[str]
 ) -> None:
     from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
-    from comity._nodes.cli.archives.report.annex import annex_page
+    from comity._nodes.archives.report.annex import annex_page
 
     try:
         replace_file(path, annex_page(values, report.origin or "", coverage, language), PRIVATE_FILE_MODE)
@@ -35,7 +35,7 @@ def write_audited_tables(
     """Write the tables of exactly the audited entries, and return the number of rows in each file."""
     from comity._ledger.errors import LedgerError
     from comity._ledger.tlog.checkpoint import Checkpoint
-    from comity._nodes.cli.archives.tables import TableRequest, warn_of_set_aside, write_tables
+    from comity._nodes.archives.tables import TableRequest, warn_of_set_aside, write_tables
 
     if folder is None or coverage is None or report.origin is None or report.root is None:
         return {}

@@ -15,15 +15,14 @@ from comity._api.gateway.access.viewers import Principal, Viewers
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
 from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.protocol.problems import Problem
+from comity._api.runtime.failures import UsageError
 from comity._api.runtime.input_files import read_policy
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.queries.archive_index.set_aside import SEARCH_TERMS
 from comity._contracts.queries.reliance import END_OF_TIME_MS, merge_crossings
 from comity._contracts.views import declaration_view
-from comity._nodes.cli.archives.index import IndexedArchive
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_USAGE
+from comity._nodes.archives.index import IndexedArchive
 
 _READER = Principal("", "", frozenset(), sees_all=True, kid=b"")
 
@@ -57,7 +56,7 @@ class ArchiveLookup:
         try:
             questions = parse_queries({kind: identifier} if kind else {}, "" if kind else identifier)
         except Problem as problem:
-            stop(problem.detail, EXIT_USAGE)
+            raise UsageError(problem.detail) from problem
         at: LookupPosition | None = LookupPosition()
         while at is not None:
             page = asyncio.run(look_up(_ArchiveSource(self), _UnrestrictedAccess(), _READER, questions, at, page_items))
@@ -84,7 +83,7 @@ class ArchiveLookup:
             try:
                 page, after = asyncio.run(reliance_page(_ArchiveSource(self), query, after, skipping))
             except Problem as problem:
-                stop(problem.detail, EXIT_USAGE)
+                raise UsageError(problem.detail) from problem
             rows += page
         is_incomplete = bool(self.name_missing() or unreadable)
         return {**query._asdict(), "crossings": merge_crossings(rows), "incomplete": is_incomplete}
