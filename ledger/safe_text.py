@@ -17,6 +17,8 @@ import unicodedata
 _ESCAPED_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
 # Match runs of non-ASCII text: every line ends with a non-printable character, so testing the whole text rarely helps.
 _not_printable_ascii = re.compile(r"[^ -~]+")
+_NO_BREAK_SPACES = "\N{NO-BREAK SPACE}\N{NARROW NO-BREAK SPACE}"  # they group the digits of a number
+
 
 
 def escape_controls(text: str, keep: str = "") -> str:
@@ -37,3 +39,10 @@ def _needs_escape(character: str) -> bool:
 
 def _escape(character: str) -> str:
     return "\\u007f" if character == "\x7f" else json.dumps(character)[1:-1]
+
+
+def printable_line(text: str) -> str:
+    """Escape the characters with which an untrusted text could imitate another line or control the terminal."""
+    return "".join(char if char.isprintable() or char in _NO_BREAK_SPACES else json.dumps(char)[1:-1] for char in text)
+
+

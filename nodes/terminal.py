@@ -19,8 +19,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, TextIO
 
-import click
-
 from comity._api.runtime.redaction import redact
 from comity._ledger.safe_text import escape_controls
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
@@ -57,7 +55,7 @@ class _GuardedStream:
             self._discard_output()
             # A failure of standard error cannot be reported anywhere.
             if self._holds_result:
-                click.echo(f"error: the output cannot be written: {error.strerror or error}", err=True)
+                print(f"error: the output cannot be written: {error.strerror or error}", file=sys.stderr, flush=True)
                 raise SystemExit(EXIT_UNAVAILABLE) from error
 
     def _discard_output(self) -> None:

@@ -2,14 +2,16 @@
 
 import time
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from comity._api.client.http import Client
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.note import parse_note
 from comity._ledger.tlog.policy import is_trust_file, parse_policy
 from comity._ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, trust_policy
 from comity._ledger.tlog.trust.history import FURTHER_COSIGNERS, LOG_KEY
+
+if TYPE_CHECKING:
+    from comity._api.client.http import Client
 
 # Validators sign a new key history within a few seconds of a change.
 HISTORY_WAIT_S = 20.0

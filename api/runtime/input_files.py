@@ -52,7 +52,7 @@ def read_genesis(path: Path) -> Genesis:
 
 
 def read_pem[Key](path: Path, parse: Callable[[bytes], Key]) -> Key:
-    """Read a key from a PEM file with `parse`. Exit with an error if the file is invalid."""
+    """Read a key from a PEM file with `parse`. An invalid file is a usage error."""
     try:
         return parse(decode_pem(read_small_file(path)))
     except LedgerError as error:

@@ -1,7 +1,8 @@
-"""How a long procedure tells its front end how far it has come."""
+"""How a long procedure tells its front end how far it has come, and what it has noticed."""
 
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
+from typing import NamedTuple
 
 # It is called with the amount that is done, and the total.
 type Progress = Callable[[int, int], None]
@@ -11,3 +12,10 @@ type ProgressBars = Callable[[str], AbstractContextManager[Progress]]
 
 def no_progress(_: str) -> AbstractContextManager[Progress]:
     return nullcontext(lambda done, total: None)
+
+
+class Feedback(NamedTuple):
+    """Where a procedure sends a line for its user that is no part of its result, and its progress."""
+
+    tell: Callable[[str], None]
+    progress: ProgressBars

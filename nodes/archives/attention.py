@@ -15,7 +15,7 @@ from comity._ledger.audit.attention import AWAITING_RESULT, Attention, Category,
 from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import SHORT, time_text
-from comity._nodes.cli.archives.figure_options import tonnes
+from comity._api.messages.formatting import tonnes
 
 MAX_SHOWN_IN_TEXT = 10
 MAX_SHOWN_IN_HTML = 100

@@ -1,4 +1,4 @@
-"""Audits an archive, or one period of it, and writes the report's files. The checks themselves are in `ledger.audit`."""
+"""Audits an archive, or one period of it, and writes the report's files. The checks are in `ledger.audit`."""
 
 import os
 from collections.abc import Callable, Iterator, Sequence
@@ -8,13 +8,11 @@ from functools import partial
 from hashlib import sha256
 from importlib.metadata import version
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-import click
-
-from comity._api.documents.inbound.value_gaps import ValueComparison
 from comity._api.runtime.failures import UnavailableError, UsageError
 from comity._api.runtime.input_files import read_genesis, read_policy, read_small_file
+from comity._api.runtime.progress import Feedback
 from comity._contracts.audit.replay import ContractReplay, ObservedReplay
 from comity._ledger.archive.entries import read_checkpoint, read_entries
 from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, is_archive
@@ -31,13 +29,14 @@ from comity._ledger.tlog.policy import parse_policy, policy_digest
 from comity._ledger.tlog.policy_succession import policy_for_checkpoint, succeeding_policies
 from comity._ledger.tlog.signed_changes import split_chain
 from comity._nodes.archives.audit_files import write_annex, write_audited_tables, write_evidence, write_file
-from comity._nodes.archives.coverage import Coverage
-from comity._nodes.archives.later_release import later_release_needed, stop_as_not_verified
-from comity._nodes.archives.periods import Span, prepare_join, prepare_period
-from comity._nodes.archives.reading import states_of
-from comity._nodes.archives.report.annex import prepare_comparison
+from comity._nodes.archives.coverage import Coverage, Span
+from comity._nodes.archives.later_release import LaterFormatError, later_release_needed
+from comity._nodes.archives.periods import prepare_join, prepare_period
+from comity._nodes.archives.reading import require_folder, states_of
 from comity._nodes.archives.report.collector import ReportCollector
-from comity._nodes.cli.offline import progress_bar
+
+if TYPE_CHECKING:
+    from comity._api.documents.inbound.value_gaps import ValueComparison
 
 
 class AuditScope(NamedTuple):
@@ -65,6 +64,8 @@ class AuditOutputs(NamedTuple):
     language: str
     target_t: int | None
     baseline: tuple[int, str] | None
+    envelope_keys: Sequence[Path]
+    attachments: Sequence[Path]
 
 
 class _Inputs(NamedTuple):
@@ -73,6 +74,7 @@ class _Inputs(NamedTuple):
     policy: bytes
     program: str
     since: SavedAudit | None
+    feedback: Feedback
 
 
 @dataclass(slots=True)
@@ -82,6 +84,30 @@ class AuditResult:
     save_failed: bool = False
     evidence: list[str] = field(default_factory=list)  # a line for each bundle
     unwritten: list[str] = field(default_factory=list)  # an error for each file
+
+
+def run_audit(
+    directory: Path,
+    policy_path: Path,
+    genesis_path: Path | None,
+    scope: AuditScope,
+    outputs: AuditOutputs,
+    feedback: Feedback,
+    *,
+    jobs: int,
+    dask: str | None,
+) -> AuditResult:
+    """Audit an archive and write the outputs. An invalid archive is a result; other failures raise ProcedureError."""
+    # Whatever is wrong with the options fails now, and not after hours of auditing.
+    if outputs.html is None and (outputs.target_t or outputs.baseline):
+        raise UsageError("--target and --baseline are for the page: add --html")
+    inputs = _read_inputs(directory, policy_path, genesis_path, scope, outputs, feedback)
+    passed_on = (outputs.html, outputs.tables, directory, policy_path, outputs.save, scope.since, *scope.join)
+    values = _prepare_values(outputs.values, outputs.envelope_keys, outputs.attachments, passed_on)
+    collector = ReportCollector(values) if outputs.html or outputs.values else None
+    result = _run(inputs, scope, collector, outputs.save, jobs, dask)
+    _write_outputs(inputs, outputs, result, collector, values)
+    return result
 
 
 def _check_options(scope: AuditScope, outputs: AuditOutputs) -> None:
@@ -95,25 +121,29 @@ def _check_options(scope: AuditScope, outputs: AuditOutputs) -> None:
 
 
 def _read_inputs(
-    directory: Path, policy_path: Path, genesis_path: Path | None, scope: AuditScope, outputs: AuditOutputs
+    directory: Path,
+    policy_path: Path,
+    genesis_path: Path | None,
+    scope: AuditScope,
+    outputs: AuditOutputs,
+    feedback: Feedback,
 ) -> _Inputs:
     policy = read_policy(policy_path)
-    if not is_dir(directory):
-        raise UnavailableError(f"{directory}: there is no such directory")
+    require_folder(directory)
     if not is_archive(directory):
         raise UnavailableError(f"{directory}: is not an archive: expected `checkpoint`, `policy` and `tile` in it")
     program = program_id()
-    policy, *earlier = _policies(policy, directory, genesis_path)
+    policy, *earlier = _policies(policy, directory, genesis_path, feedback)
     since = None if scope.since is None else _load_saved_audit(scope.since, program, [policy, *earlier])
     _check_options(scope, outputs)
     if policy_path.resolve().is_relative_to(directory.resolve()):
-        click.echo(f"warning: {policy_path} came with the archive: get a trust file from your authority", err=True)
+        feedback.tell(f"warning: {policy_path} came with the archive: get a trust file from your authority")
     # The page and the tables are made from the old entries too, so the verdict must cover those.
     uses_old_entries = outputs.html or outputs.tables or outputs.values
     if since is not None and uses_old_entries and not _has_its_entries(directory, policy):
-        click.echo(f"{directory}: its entries do not match its checkpoint, so all of them are audited", err=True)
+        feedback.tell(f"{directory}: its entries do not match its checkpoint, so all of them are audited")
         since = None
-    return _Inputs(directory, policy_path, policy, program, since)
+    return _Inputs(directory, policy_path, policy, program, since, feedback)
 
 
 def _choose_audit(
@@ -121,14 +151,16 @@ def _choose_audit(
 ) -> tuple[Callable[..., AuditReport], Coverage | None, SavedStates | None]:
     """Return the function that audits this scope, what a period covers, and the saved states of a full audit."""
     if scope.is_period:
-        run, coverage = prepare_period(inputs.directory, scope.states, scope.first, scope.last, collector)
+        run, coverage = prepare_period(
+            inputs.directory, scope.states, scope.first, scope.last, collector, inputs.feedback
+        )
         if collector is not None and coverage.from_ms is not None:
             # For a number of entries, this is the time of the last block before the period.
             collector.figures.from_ms = coverage.from_ms + isinstance(scope.first, int)
         return run, coverage, None
     if scope.join:
-        return prepare_join(inputs.directory, scope.states, scope.join), None, None
-    kept = _open_state_folder(scope.states, inputs.directory) if inputs.since is None else None
+        return prepare_join(inputs.directory, scope.states, scope.join, inputs.feedback), None, None
+    kept = _open_state_folder(scope.states, inputs.directory, inputs.feedback) if inputs.since is None else None
     return partial(audit_archive, jobs=jobs, since=inputs.since, kept=kept), None, kept
 
 
@@ -140,9 +172,10 @@ def _run(
     jobs: int,
     dask: str | None,
 ) -> AuditResult:
+    feedback = inputs.feedback
     run, coverage, kept = _choose_audit(inputs, scope, collector, jobs)
     try:
-        with _dask_cluster(dask) as spread, progress_bar("entries") as progress:
+        with _dask_cluster(dask) as spread, feedback.progress("entries") as progress:
             report = run(
                 inputs.directory,
                 inputs.policy,
@@ -163,20 +196,20 @@ def _run(
         result.unwritten.append(f"{failure.filename or scope.states}: {failure.strerror}: no states were saved")
     if kept is not None and kept.written:
         # Printed on standard error, so that the report is the same with and without --states.
-        click.echo(f"{scope.states}: saved the states for the next audit", err=True)
+        feedback.tell(f"{scope.states}: saved the states for the next audit")
     if kept is not None and scope.states is None and result.report.holds:
-        _suggest_states(kept, result.report.size - kept.end)
+        _suggest_states(kept, result.report.size - kept.end, feedback)
     if reason := later_release_needed(inputs.directory, result.report):
-        stop_as_not_verified(reason)
+        raise LaterFormatError(reason)
     if result.report.holds:
         result.coverage = coverage or Coverage(None, None, result.report.last_time_ms)
     return result
 
 
-def _suggest_states(kept: SavedStates, serial_entries: int) -> None:
+def _suggest_states(kept: SavedStates, serial_entries: int, feedback: Feedback) -> None:
     if enough_for_segments(serial_entries):
         advice = f"With --states {kept.folder}, an audit saves them, and the next one uses all cores"
-        click.echo(f"{serial_entries} entries had no saved states, so one process executed them. {advice}", err=True)
+        feedback.tell(f"{serial_entries} entries had no saved states, so one process executed them. {advice}")
 
 
 def _write_outputs(
@@ -192,12 +225,12 @@ def _write_outputs(
         result.evidence = write_evidence(
             outputs.evidence, inputs.directory, inputs.policy, report, inputs.since, unwritten
         )
-    tables = write_audited_tables(inputs.directory, report, result.coverage, outputs.tables, unwritten)
+    tables = write_audited_tables(inputs.directory, report, result.coverage, outputs.tables, unwritten, inputs.feedback)
     if outputs.html is not None and collector is not None:
         from comity._nodes.archives.report.page import AuditPageHeader, audit_page
         from comity._nodes.archives.report.summary import Goals
 
-        collector.finish(inputs.directory, report)
+        collector.finish(inputs.directory, report, inputs.feedback)
         folder = outputs.html.parent
         heading = AuditPageHeader(
             archive=str(inputs.directory),
@@ -211,7 +244,7 @@ def _write_outputs(
         )
         write_file(outputs.html, audit_page(report, collector.statistics, heading, collector.figures), unwritten)
     if outputs.values is not None and values is not None and result.coverage is not None:
-        write_annex(outputs.values, values, report, result.coverage, outputs.language, unwritten)
+        write_annex(outputs.values, values, report, result.coverage, outputs.language, unwritten, inputs.feedback)
 
 
 def _prepare_values(
@@ -221,6 +254,8 @@ def _prepare_values(
         if keys or attachments:
             raise UsageError("--envelope-key and --attachment are for the annex: add --values")
         return None
+    from comity._nodes.archives.report.annex import prepare_comparison  # it loads the readers of documents
+
     if keys and not attachments:
         raise UsageError("an archive has no envelopes to open: add --attachment")
     for other in filter(None, (*passed_on, *keys)):
@@ -239,7 +274,7 @@ def _has_its_entries(directory: Path, policy: bytes) -> bool:
     return True
 
 
-def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list[bytes]:
+def _policies(policy: bytes, directory: Path, genesis_path: Path | None, feedback: Feedback) -> list[bytes]:
     """Return the policy to audit under, followed by those that an earlier audit may have used.
 
     With a genesis record, the first policy names the validators that cosigned the archive, derived from the archive's
@@ -253,7 +288,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
         known = succeeding_policies(policy, genesis, changes)
         return [policy_for_checkpoint(read_small_file(directory / CHECKPOINT), policy, genesis, changes), *known]
     except LedgerError as error:
-        click.echo(f"{directory}: the policy file could not be brought up to date: {error}", err=True)
+        feedback.tell(f"{directory}: the policy file could not be brought up to date: {error}")
         return [policy]
 
 
@@ -276,9 +311,9 @@ def _load_saved_audit(path: Path, program: str, policies: Sequence[bytes]) -> Sa
     return since
 
 
-def _open_state_folder(folder: Path | None, archive: Path) -> SavedStates:
+def _open_state_folder(folder: Path | None, archive: Path, feedback: Feedback) -> SavedStates:
     def tell(message: str) -> None:
-        click.echo(escape_controls(message), err=True)
+        feedback.tell(escape_controls(message))
 
     # The default folder may be a running mirror's, or another user's, so an audit writes only where it is told to.
     kept = SavedStates(states_of(archive, folder).folder, tell, writable=folder is not None)

@@ -4,8 +4,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import click
-
+from comity._api.runtime.progress import Feedback
 from comity._nodes.archives.coverage import Coverage
 
 if TYPE_CHECKING:
@@ -15,7 +14,13 @@ if TYPE_CHECKING:
 
 
 def write_annex(
-    path: Path, values: ValueComparison, report: AuditReport, coverage: Coverage, language: str, unwritten: list[str]
+    path: Path,
+    values: ValueComparison,
+    report: AuditReport,
+    coverage: Coverage,
+    language: str,
+    unwritten: list[str],
+    feedback: Feedback,
 ) -> None:
     from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
     from comity._nodes.archives.report.annex import annex_page
@@ -26,16 +31,21 @@ def write_annex(
         unwritten.append(f"{path}: {error.strerror or error}")
     if count := len(values.not_compared["sealed"]):
         advice = "check --envelope-key and --attachment"
-        click.echo(f"warning: the values of {count} declarations could not be opened: {advice}", err=True)
+        feedback.tell(f"warning: the values of {count} declarations could not be opened: {advice}")
 
 
 def write_audited_tables(
-    directory: Path, report: AuditReport, coverage: Coverage | None, folder: Path | None, unwritten: list[str]
+    directory: Path,
+    report: AuditReport,
+    coverage: Coverage | None,
+    folder: Path | None,
+    unwritten: list[str],
+    feedback: Feedback,
 ) -> dict[Path, int]:
     """Write the tables of exactly the audited entries, and return the number of rows in each file."""
     from comity._ledger.errors import LedgerError
     from comity._ledger.tlog.checkpoint import Checkpoint
-    from comity._nodes.archives.tables import TableRequest, warn_of_set_aside, write_tables
+    from comity._nodes.archives.tables import TableRequest, write_tables
 
     if folder is None or coverage is None or report.origin is None or report.root is None:
         return {}
@@ -43,11 +53,12 @@ def write_audited_tables(
     first = None if coverage.from_ms is None else datetime.fromtimestamp(coverage.from_ms // 1000, UTC).date()
     size = report.period.end if report.period else None
     try:
-        result = write_tables(directory, checkpoint, TableRequest(folder, days=(first, None)), anew=True, size=size)
+        result = write_tables(
+            directory, checkpoint, TableRequest(folder, days=(first, None)), feedback, anew=True, size=size
+        )
     except (LedgerError, OSError) as error:
         unwritten.append(f"{folder}: no tables were written: {error}")
         return {}
-    warn_of_set_aside(result.set_aside)
     return {folder / name: rows for name, rows in result.files.items()}
 
 

@@ -4,23 +4,19 @@ The answer is computed from the entries, after they have been verified against t
 used, because nothing has verified them.
 """
 
-from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from itertools import islice
 from pathlib import Path
 
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.progress import ProgressBars
 from comity._ledger.archive.entries import read_checkpoint, read_entries
 from comity._ledger.errors import LedgerError
 from comity._ledger.merkle import Frontier, leaf_hash
-from comity._ledger.paths import is_dir
-from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.cli.offline import read_archive
+from comity._nodes.archives.reading import archive_errors, require_folder
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,26 +50,27 @@ class Comparison:
         return {"one_history": self.is_one_history, "archives": archives}
 
 
-def compare_archives(archives: Sequence[Path], policy_paths: Sequence[Path]) -> Comparison:
-    """Verify and compare two archives. Exit with an error if one is invalid or unavailable."""
+def compare_archives(archives: Sequence[Path], policy_paths: Sequence[Path], progress: ProgressBars) -> Comparison:
+    """Verify and compare two archives. Raises ProcedureError if one is invalid or unavailable."""
     found = sorted((*_size_and_policy(archive, policy_paths), archive) for archive in archives)
     (_, shorter_policy, shorter), (_, longer_policy, longer) = found
-    low = read_archive(shorter, shorter_policy, None, _read_all)
-    prefix = Frontier()
-
-    def hash_prefix(entries: Iterator[bytes], size: int) -> None:
-        for entry in islice(entries, low.size):
-            prefix.append(leaf_hash(entry))
-        _read_all(entries, size)
-
-    high = read_archive(longer, longer_policy, None, hash_prefix)
+    low, _ = _verify(shorter, shorter_policy, 0, progress)
+    high, prefix_root = _verify(longer, longer_policy, low.size, progress)
     if high.size < low.size:  # the shorter archive has grown past the other one meanwhile
-        return compare_archives(archives, policy_paths)
-    return Comparison(shorter, longer, low, high, prefix.root())
+        return compare_archives(archives, policy_paths, progress)
+    return Comparison(shorter, longer, low, high, prefix_root)
 
 
-def _read_all(entries: Iterator[bytes], _: int) -> None:
-    deque(entries, maxlen=0)
+def _verify(directory: Path, policy_path: Path, prefix_size: int, progress: ProgressBars) -> tuple[Checkpoint, bytes]:
+    """Check all entries against a cosigned checkpoint. Return that, and the root of the first `prefix_size` entries."""
+    policy, prefix = parse_policy(read_policy(policy_path)), Frontier()
+    require_folder(directory)
+    with archive_errors(directory), progress("entries") as step:
+        checkpoint = read_checkpoint(directory, policy)
+        for index, entry in enumerate(read_entries(directory, checkpoint, step)):
+            if index < prefix_size:
+                prefix.append(leaf_hash(entry))
+    return checkpoint, prefix.root()
 
 
 def _size_and_policy(archive: Path, policy_paths: Sequence[Path]) -> tuple[int, Path]:
@@ -83,30 +80,3 @@ def _size_and_policy(archive: Path, policy_paths: Sequence[Path]) -> tuple[int, 
         with suppress(LedgerError):
             return read_checkpoint(archive, policy).size, path
     return 0, policy_paths[0]
-
-
-def _read_archive(
-    directory: Path, policy_path: Path, size: int | None, take: Callable[[Iterator[bytes], int], None]
-) -> Checkpoint:
-    """Call `take` with an archive's entries and the number of them to use, and return the archive's checkpoint.
-
-    Exit with an error if the entries do not match a checkpoint that both authorities cosigned.
-    """
-    policy = parse_policy(read_policy(policy_path))
-    if not is_dir(directory):
-        raise UnavailableError(f"{directory}: there is no such directory")
-    try:
-        checkpoint = read_checkpoint(directory, policy)
-    except LedgerError as error:
-        raise RefusedError(f"{directory}: {error}") from error
-    wanted = checkpoint.size if size is None else size
-    if wanted > checkpoint.size:
-        raise UsageError(f"--size: expected at most {checkpoint.size}, got {wanted}")
-    try:
-        with progress_bar("entries") as progress:
-            take(read_entries(directory, checkpoint, progress), wanted)
-    except StoreUnavailable as error:
-        raise UnavailableError(str(error)) from error
-    except LedgerError as error:
-        raise RefusedError(f"{directory}: {error}") from error
-    return checkpoint

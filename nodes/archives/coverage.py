@@ -19,16 +19,12 @@ audit's JSON has the same facts in `coverage`.
 import calendar
 import datetime
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
 from typing import NamedTuple
-
-import click
 
 from comity._api.runtime.failures import UnavailableError
 from comity._ledger.time_format import SHORT, time_text
 
-_DAY_MS = 86_400_000
+DAY_MS = 86_400_000
 
 
 class Coverage(NamedTuple):
@@ -45,7 +41,7 @@ class Coverage(NamedTuple):
         def start_ms(day: datetime.date) -> int:
             return (calendar.timegm((day.year, day.month, day.day, 0, 0, 0)) - 60 * utc_offset_min) * 1000
 
-        return cls(start_ms(first) if first else None, start_ms(last) + _DAY_MS if last else None, reach_ms)
+        return cls(start_ms(first) if first else None, start_ms(last) + DAY_MS if last else None, reach_ms)
 
     @property
     def is_empty(self) -> bool:
@@ -91,17 +87,14 @@ class Coverage(NamedTuple):
         return f"{asked} {covered}" if self.is_complete else f"{text_of('incomplete')} {asked} {covered}"
 
     def require(self, allow_partial: bool = False) -> None:
-        """Exit if a past period is not covered."""
+        """Raise UnavailableError if a past period is not covered."""
         if self.is_failure and not allow_partial:
             advice = "update it, or accept a part of the period with --allow-partial"
             raise UnavailableError(f"the archive ends before the period does: {advice}")
 
-    @contextmanager
-    def stated(self, as_json: bool, allow_partial: bool) -> Iterator[None]:
-        """Frame an answer that is being printed: a gap comes before it, and decides the exit status."""
-        if not self.is_complete:
-            click.echo(self.sentence(), err=as_json)
-        yield
-        if self.is_complete and not as_json:
-            click.echo(self.sentence(), err=True)  # scripts read the rows up to the end of the output
-        self.require(allow_partial)
+
+class Span(NamedTuple):
+    """A month or a day, in Unix milliseconds."""
+
+    from_ms: int
+    until_ms: int

@@ -24,26 +24,24 @@ import os
 import secrets
 import sys
 import unicodedata
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
+from collections.abc import Callable
+from contextlib import closing, suppress
 from hashlib import sha256
 from pathlib import Path
 
-import click
-
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
+from comity._api.runtime.failures import UsageError
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.progress import Feedback
 from comity._contracts.queries.archive_index.index import CONTENT_VERSION, ArchiveIndex
 from comity._ledger.archive.checked_store import CheckedStore, StoreBusy, StoreDamaged
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, write_new_file
-from comity._ledger.errors import LedgerError, Untrue
-from comity._ledger.paths import exists, is_dir
-from comity._ledger.store.interface import StoreUnavailable
+from comity._ledger.errors import Untrue
+from comity._ledger.paths import exists
 from comity._ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
 from comity._nodes.archives.last_read import LastRead, last_read_path, load_last_read, save_last_read
-from comity._nodes.archives.later_release import exit_on_later_format
-from comity._nodes.cli.offline import progress_bar
+from comity._nodes.archives.later_release import later_format_errors
+from comity._nodes.archives.reading import archive_errors, require_folder
 
 _SECRET_BYTES = 32
 # That release derived the secret from its program's id, and kept the last checkpoint only inside the index.
@@ -85,15 +83,21 @@ def _public_keys(policy: Policy) -> set[bytes]:
 
 
 class IndexedArchive:
-    """An archive with an up-to-date index. Exits with an error if the archive is invalid."""
+    """An archive with an up-to-date index. Raises ProcedureError if the archive is invalid."""
 
     def __init__(
-        self, directory: Path, policy_path: Path, size: int | None, folder: Path | None = None, keep: bool = True
+        self,
+        directory: Path,
+        policy_path: Path,
+        feedback: Feedback,
+        size: int | None = None,
+        folder: Path | None = None,
+        keep: bool = True,
     ) -> None:
+        self._feedback = feedback
         self._directory = directory
         self._policy = parse_policy(read_policy(policy_path))
-        if not is_dir(directory):
-            raise UnavailableError(f"{directory}: there is no such directory")
+        require_folder(directory)
         if folder is not None and folder.resolve().is_relative_to(directory.resolve()):
             raise UsageError(f"--index: {folder} is inside the archive, which must contain no other files")
         self.source = ArchiveFolder(directory)
@@ -101,7 +105,7 @@ class IndexedArchive:
         self._path = index_path(directory, folder) if keep else None
         self._index: ArchiveIndex | None = None
         self._last_read: LastRead | None = None
-        with self._exit_on_error():
+        with archive_errors(self._directory), later_format_errors():
             self._read_checkpoint()
         if size is not None and size > self.checkpoint.size:
             raise UsageError(f"--size: expected at most {self.checkpoint.size}, got {size}")
@@ -115,7 +119,7 @@ class IndexedArchive:
 
     def ask[T](self, question: Callable[[ArchiveIndex], T]) -> T:
         """Return the answer to a question, which must have read everything by the time it returns."""
-        with self._exit_on_error():
+        with archive_errors(self._directory), later_format_errors():
             try:
                 return question(self._index or self._update())
             except StoreDamaged as error:
@@ -126,7 +130,7 @@ class IndexedArchive:
         """Warn of each record of which the index lacks this part. Return the member that names them in JSON, if any."""
         records = self.ask(lambda index: index.set_aside.records(part))
         for record in records:
-            click.echo(f"warning: this answer may lack {record}, because its {part} could not be derived", err=True)
+            self._feedback.tell(f"warning: this answer may lack {record}, because its {part} could not be derived")
         return {"set_aside": records} if records else {}
 
     def close(self) -> None:
@@ -140,7 +144,7 @@ class IndexedArchive:
 
     def _update(self) -> ArchiveIndex:
         index = self._index or self._open()
-        with progress_bar("entries") as progress:
+        with self._feedback.progress("entries") as progress:
             index.extend(self.source, self.checkpoint, self._size or self.checkpoint.size, progress)
         self._remember(index)
         return index
@@ -202,27 +206,17 @@ class IndexedArchive:
                 return CheckedStore(self._path, secret)
             except StoreBusy:
                 if not is_reported:
-                    click.echo(f"waiting for another command that uses {self._path}", err=True)
+                    self._feedback.tell(f"waiting for another command that uses {self._path}")
                 is_reported = True
             except OSError as error:
                 advice = "no index is kept, so every entry is read. XDG_CACHE_HOME and --index choose other folders"
-                click.echo(f"{error.filename}: {error.strerror}: {advice}", err=True)
+                self._feedback.tell(f"{error.filename}: {error.strerror}: {advice}")
                 self._path = None
         return CheckedStore(None, secrets.token_bytes(_SECRET_BYTES))
 
     def _discard(self, reason: str) -> None:
         self.close()
-        click.echo(f"{reason}: building the index anew", err=True)
+        self._feedback.tell(f"{reason}: building the index anew")
         if self._path is not None:
             for path in (self._path.with_name(f"{self._path.name}-journal"), self._path):
                 path.unlink(missing_ok=True)
-
-    @contextmanager
-    def _exit_on_error(self) -> Iterator[None]:
-        try:
-            with exit_on_later_format():
-                yield
-        except (StoreUnavailable, OSError) as error:
-            raise UnavailableError(str(error)) from error
-        except LedgerError as error:
-            raise RefusedError(f"{self._directory}: {str(error).replace(f'{self._directory}: ', '')}") from error

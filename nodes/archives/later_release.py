@@ -3,7 +3,6 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import NoReturn
 
 from comity._api.runtime.failures import UnavailableError
 from comity._contracts.releases import ReleaseNeeded, check_genesis
@@ -15,18 +14,19 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import Genesis, LaterBlockRecord
 
 
-def stop_as_not_verified(reason: str) -> NoReturn:
-    raise UnavailableError(f"Not verified: it claims a later format; this archive needs a newer release: {reason}")
+class LaterFormatError(UnavailableError):
+    def __init__(self, reason: str) -> None:
+        super().__init__(f"Not verified: it claims a later format; this archive needs a newer release: {reason}")
 
 
 @contextmanager
-def exit_on_later_format() -> Iterator[None]:
-    """Exit with "Not verified" if this program is too old for the entries, which must be of a verified checkpoint."""
+def later_format_errors() -> Iterator[None]:
+    """Raise LaterFormatError if this program is too old for the entries, which must be of a verified checkpoint."""
     try:
         yield
     except (LedgerError, ReleaseNeeded) as error:
         if reason := _unsupported(error):
-            stop_as_not_verified(reason)
+            raise LaterFormatError(reason) from error
         raise
 
 

@@ -17,6 +17,7 @@ from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.failures import UsageError
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.progress import Feedback
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.queries.archive_index.set_aside import SEARCH_TERMS
@@ -140,8 +141,8 @@ class _UnrestrictedAccess:
 
 @contextmanager
 def open_archive(
-    directory: Path, policy_path: Path, index_folder: Path | None = None, *, keep_index: bool = True
+    directory: Path, policy_path: Path, feedback: Feedback, index_folder: Path | None = None, *, keep_index: bool = True
 ) -> Iterator[ArchiveLookup]:
-    """Verify and index an archive's new entries, and yield a lookup. Exit with an error if they are invalid."""
-    with closing(IndexedArchive(directory, policy_path, None, index_folder, keep_index)) as archive:
+    """Verify and index an archive's new entries, and yield a lookup. Raises ProcedureError if they are invalid."""
+    with closing(IndexedArchive(directory, policy_path, feedback, None, index_folder, keep_index)) as archive:
         yield ArchiveLookup(directory, policy_path, archive)

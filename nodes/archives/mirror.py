@@ -1,7 +1,7 @@
-"""The command `comity mirror`: keeps an archive up to date from a gateway, and verifies what it adds.
+"""Keeps an archive up to date from a gateway, and verifies what it adds.
 
-The archive is consistent at every moment, even if the command is interrupted. If the gateway serves a conflicting
-history, the command saves both checkpoints and exits. Signatures and execution of statements are checked by `comity
+The archive is consistent at every moment, even if the mirror is interrupted. If the gateway serves a conflicting
+history, the mirror saves both checkpoints and stops. Signatures and execution of statements are checked by `comity
 audit`, not here.
 
 ## Keep an archive
@@ -14,15 +14,12 @@ also verifies the next 1,024 old bundles of 256 entries, and fetches damaged one
 `archive.recheck` records the progress.
 """
 
-import json
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from hashlib import sha256
 from pathlib import Path
 from typing import NoReturn
-
-import click
 
 from comity._api.client import http
 from comity._api.client.error_kinds import is_retryable, unknown_ca_hint
@@ -31,6 +28,8 @@ from comity._api.client.http import Client, ClientError
 from comity._api.runtime.backoff import Backoff
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.progress import Feedback, Progress
+from comity._api.runtime.stop_signals import StopRequest
 from comity._api.runtime.trust_files import follow_membership, stale_policy_hint
 from comity._ledger.archive.export import ExportReport, checkpoint_of, export_archive
 from comity._ledger.archive.proofs import ArchiveFolder, root_of_archive
@@ -41,13 +40,11 @@ from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity._ledger.evidence.builder import conflicting_heads
 from comity._ledger.evidence.bundle import SUFFIX, SignedHead
 from comity._ledger.evidence.check import check_evidence
-from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.paths import exists
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-from comity._nodes.archives.states import add_due_state, fetch_states, warn_of_repairs
-from comity._nodes.cli.connection import connect
-from comity._nodes.cli.offline import progress_bar
+from comity._nodes.archives.state_download import fetch_states
+from comity._nodes.archives.states import add_due_state, warn_of_repairs
 from comity._nodes.shell_commands import command
 
 # While the gateway is unreachable, the pause between retries doubles up to this limit.
@@ -61,8 +58,8 @@ class _Stopped(Exception):
 
 
 @contextmanager
-def _progress_until(stop_request: StopRequest, what: str) -> Iterator[Callable[[int, int], None]]:
-    with progress_bar(what) as progress:
+def _progress_until(stop_request: StopRequest, bar: AbstractContextManager[Progress]) -> Iterator[Progress]:
+    with bar as progress:
 
         def step(done: int, total: int) -> None:
             if stop_request.stop:
@@ -73,15 +70,17 @@ def _progress_until(stop_request: StopRequest, what: str) -> Iterator[Callable[[
 
 
 class Mirror:
+    """`report` gets the first update and each later one that wrote a file, with the seconds that it took."""
+
     def __init__(
         self,
         directory: Path,
         gateway: str,
         policy_path: Path,
         genesis_path: Path | None,
-        participant_id: str,
-        key: KeyLocation | None,
-        as_json: bool,
+        connect: Callable[[], AbstractContextManager[Client]],
+        report: Callable[[ExportReport, float], None],
+        feedback: Feedback,
         recheck: int = RECHECK_BUNDLES,
     ) -> None:
         self._directory = directory
@@ -89,12 +88,12 @@ class Mirror:
         self._policy_path = policy_path
         self._policy = self._read = read_policy(policy_path)
         self._genesis_path = genesis_path
-        self._participant_id = participant_id
-        self._key = key
-        self._as_json = as_json
+        self._connect = connect
+        self._report = report
+        self._feedback = feedback
         self._recheck = recheck
         self._next_upkeep_s = time.monotonic()
-        self._silent = False
+        self._has_reported = False
         self.is_behind = False
 
     def run(self, stop_request: StopRequest, every_s: float, once: bool, *, all_months: bool = False) -> None:
@@ -102,7 +101,7 @@ class Mirror:
         failures = 0
         while not stop_request.stop:
             try:
-                with connect(self._gateway, self._participant_id, self._key) as client:
+                with self._connect() as client:
                     while not stop_request.stop:
                         self._round(client, stop_request, all_months)
                         failures = 0
@@ -114,7 +113,7 @@ class Mirror:
                 if once:
                     raise UnavailableError(f"{self._gateway}: {error}{unknown_ca_hint(error)}") from error
                 if not failures:
-                    click.echo(f"{self._gateway}: {error}{unknown_ca_hint(error)}; retrying", err=True)
+                    self._feedback.tell(f"{self._gateway}: {error}{unknown_ca_hint(error)}; retrying")
                 stop_request.wait(Backoff(every_s, MAX_PAUSE_S).delay_s(failures))
                 failures += 1
             except _Stopped:
@@ -136,7 +135,7 @@ class Mirror:
             was_behind, self.is_behind = self.is_behind, self._is_behind(note)
             if self.is_behind:
                 if not was_behind:
-                    click.echo(f"{self._gateway} is behind {self._directory}: nothing was copied or checked", err=True)
+                    self._feedback.tell(f"{self._gateway} is behind {self._directory}: nothing was copied or checked")
                 return
             done = self._export(client, note, changes, stop_request, self._recheck if is_upkeep_due else 0)
         except Untrue as error:
@@ -149,11 +148,15 @@ class Mirror:
             raise RefusedError(f"{self._gateway}: {error}") from error
         except OSError as error:
             raise UnavailableError(f"{self._directory}: {error.strerror or error}") from error
-        self._print_update(done, time.monotonic() - began_s)
+        tell = self._feedback.tell
+        warn_of_repairs(self._directory, done.repaired, tell)
+        if done.written or not self._has_reported:
+            self._has_reported = True
+            self._report(done, time.monotonic() - began_s)
         if is_upkeep_due:
-            with _progress_until(stop_request, "entries") as progress:
-                fetch_states(client, self._directory, self._policy, progress)
-                add_due_state(self._directory, self._policy, progress, create=True, all_months=all_months)
+            with _progress_until(stop_request, self._feedback.progress("entries")) as progress:
+                fetch_states(client, self._directory, self._policy, tell, progress)
+                add_due_state(self._directory, self._policy, tell, progress, create=True, all_months=all_months)
             self._next_upkeep_s = time.monotonic() + _UPKEEP_EVERY_S
 
     def _final_note(self, client: Client) -> bytes:
@@ -176,7 +179,7 @@ class Mirror:
         present = read_policy(self._policy_path)
         if present == self._read:
             return False
-        click.echo(f"{self._policy_path} has changed: using the new file", err=True)
+        self._feedback.tell(f"{self._policy_path} has changed: using the new file")
         self._policy = self._read = present
         return True
 
@@ -200,13 +203,16 @@ class Mirror:
                 f"--genesis. {self._directory} is unchanged"
             ) from error
         if present != self._policy:
-            click.echo("validators were replaced: continuing with those that both authorities approved", err=True)
+            self._feedback.tell("validators were replaced: continuing with those that both authorities approved")
             self._policy = present
 
     def _export(
         self, client: Client, note: bytes, changes: bytes, stop_request: StopRequest, bundles: int
     ) -> ExportReport:
-        with _progress_until(stop_request, "files") as step, next_slice(self._directory, bundles) as recheck:
+        with (
+            _progress_until(stop_request, self._feedback.progress("files")) as step,
+            next_slice(self._directory, bundles) as recheck,
+        ):
             trust = client.trust_file()
             return export_archive(
                 client, self._directory, self._policy, note, step, changes, recheck=recheck, trust=trust
@@ -230,7 +236,7 @@ class Mirror:
         return True
 
     def _save_contradiction(self, client: Client, offered: bytes, reason: str) -> NoReturn:
-        """Save both checkpoints and the evidence, then exit. Files are named by hash, so none replaces another."""
+        """Save both checkpoints and the evidence, then raise. Files are named by hash, so none replaces another."""
         kept = self._directory.with_name(self._directory.name + CONTRADICTION_SUFFIX)
         bundle = None
         why = "it is not valid under this policy"
@@ -269,27 +275,6 @@ class Mirror:
         if found is None or not check_evidence([self._policy], found.encode()).holds:
             return None
         return found.encode()
-
-    def _print_update(self, done: ExportReport, took_s: float) -> None:
-        checkpoint = done.checkpoint
-        warn_of_repairs(self._directory, done.repaired)
-        if not done.written and self._silent:
-            return
-        self._silent = True
-        if self._as_json:
-            shown = {
-                "directory": str(self._directory),
-                "origin": checkpoint.origin,
-                "size": checkpoint.size,
-                "root": checkpoint.root.hex(),
-                "files_written": done.written,
-                "files_removed": done.removed,
-                "files_repaired": done.repaired,
-                "took_ms": round(took_s * 1000),
-            }
-            click.echo(json.dumps(shown))
-        else:
-            click.echo(f"{checkpoint.size} entries, {done.written} files written, root {checkpoint.root.hex()}")
 
 
 def _save_by_hash(folder: Path, data: bytes, suffix: str) -> Path:

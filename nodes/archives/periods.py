@@ -1,31 +1,31 @@
-"""The part of `comity audit` that checks one period, or joins saved ones: its options, and the words of its report."""
+"""The part of `comity audit` that checks one period, or joins saved ones, and the words of its report."""
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
 
-import click
-
+from comity._api.messages import render
 from comity._api.runtime.failures import UnavailableError, UsageError
+from comity._api.runtime.progress import Feedback
+from comity._contracts.audit.movement_review import MovementReviewer, RecordObserver
+from comity._contracts.registry.record import decode_participant
+from comity._ledger.archive.proofs import ArchiveFolder
+from comity._ledger.archive.reader import VerifiedLog
+from comity._ledger.audit.archive_tree import ArchiveTree
+from comity._ledger.audit.periods.audit import (
+    audit_period,
+    join_periods,
+    joined_size,
+    load_start,
+    require_matching_periods,
+)
+from comity._ledger.audit.periods.results import SavedPeriod
+from comity._ledger.audit.report import AuditReport
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.paths import is_dir, matching
-from comity._nodes.archives.coverage import Coverage
+from comity._ledger.time_format import SHORT, time_text
+from comity._nodes.archives.coverage import Coverage, Span
 from comity._nodes.archives.reading import archive_errors, states_of
-
-if TYPE_CHECKING:
-    from comity._contracts.audit.movement_review import RecordObserver
-    from comity._ledger.archive.reader import VerifiedLog
-    from comity._ledger.audit.report import AuditReport
-
-_DAY_MS = 86_400_000
-
-
-class Span(NamedTuple):
-    """A month or a day, in Unix milliseconds."""
-
-    from_ms: int
-    until_ms: int
 
 
 def size_at(log: VerifiedLog, place: Span | int, *, is_end: bool) -> int:
@@ -38,8 +38,6 @@ def size_at(log: VerifiedLog, place: Span | int, *, is_end: bool) -> int:
 
 
 def enrolled_keys(record: bytes) -> list[bytes]:
-    from comity._contracts.registry.record import decode_participant
-
     return [key.cose_key for key in decode_participant(record).keys]
 
 
@@ -48,15 +46,10 @@ def prepare_period(
     folder: Path | None,
     first: Span | int | None,
     last: Span | int | None,
-    observer: RecordObserver | None = None,
+    observer: RecordObserver | None,
+    feedback: Feedback,
 ) -> tuple[Callable[..., AuditReport], Coverage]:
     """Load the state with which a period begins, and return `audit_period` for it and what it will cover."""
-    from comity._contracts.audit.movement_review import MovementReviewer
-    from comity._ledger.archive.proofs import ArchiveFolder
-    from comity._ledger.archive.reader import VerifiedLog
-    from comity._ledger.audit.archive_tree import ArchiveTree
-    from comity._ledger.audit.periods.audit import audit_period, load_start
-
     if isinstance(first, Span) and isinstance(last, Span) and first.from_ms >= last.until_ms:
         raise UsageError("--from is after --to")
     kept = states_of(directory, folder)
@@ -75,20 +68,18 @@ def prepare_period(
             raise Misuse(f"{directory} has no block in that period. {coverage.sentence()}")
         size = kept.latest(wanted)
         if size < wanted:
-            click.echo(
+            feedback.tell(
                 f"{kept.folder} has no state after {wanted} entries, so the audit begins earlier, at entry {size}. "
-                "Fetch the states with `comity export`, or make them with `comity state export`",
-                err=True,
+                "Fetch the states with `comity export`, or make them with `comity state export`"
             )
         start = load_start(directory, kept, size, enrolled_keys, MovementReviewer(observer))
         return partial(audit_period, start=start, end=end, asked_from=wanted), coverage
 
 
-def prepare_join(directory: Path, folder: Path | None, paths: Sequence[Path]) -> Callable[..., AuditReport]:
+def prepare_join(
+    directory: Path, folder: Path | None, paths: Sequence[Path], feedback: Feedback
+) -> Callable[..., AuditReport]:
     """Read saved periods, load the state after them, and return `join_periods` for them."""
-    from comity._ledger.audit.periods.audit import join_periods, joined_size, load_start, require_matching_periods
-    from comity._ledger.audit.periods.results import SavedPeriod
-
     kept = states_of(directory, folder)
     with archive_errors(directory):
         files = [each for path in paths for each in (matching(path, "[!.]*") if is_dir(path) else [path])]
@@ -101,14 +92,12 @@ def prepare_join(directory: Path, folder: Path | None, paths: Sequence[Path]) ->
         require_matching_periods(directory, periods)
         size = joined_size(periods, kept)
         if size < max(each.header.end for each in periods):
-            click.echo(f"{kept.folder} has no state after the last period: executing from entry {size} on", err=True)
+            feedback.tell(f"{kept.folder} has no state after the last period: executing from entry {size} on")
         return partial(join_periods, start=load_start(directory, kept, size, enrolled_keys), periods=periods)
 
 
 def scope_sentences(report: AuditReport, language: str) -> Iterator[str]:
     """Say what an audit assumed and what it re-executed, if that was not the whole log."""
-    from comity._api.messages import render
-    from comity._ledger.time_format import SHORT, time_text
 
     def text_of(name: str, **params: object) -> str:
         return render(language, f"audit_report.period.{name}", params)

@@ -1,10 +1,10 @@
-"""What every procedure needs to read an archive: its verified log, its folder of states, and one meaning for each error."""
+"""Opens an archive's verified log and its folder of states, and gives each error of reading them one meaning."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
+from comity._api.runtime.failures import ProcedureError, RefusedError, UnavailableError, UsageError
 from comity._ledger.archive.entries import read_checkpoint
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
@@ -14,8 +14,6 @@ from comity._ledger.paths import is_dir
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import Policy
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_USAGE
 
 
 def states_of(directory: Path, folder: Path | None) -> KeptStates:
@@ -26,13 +24,19 @@ def states_of(directory: Path, folder: Path | None) -> KeptStates:
     return KeptStates(folder or default_folder(directory))
 
 
+def require_folder(directory: Path) -> None:
+    if not is_dir(directory):
+        raise UnavailableError(f"{directory}: there is no such directory")
+
+
 @contextmanager
-def archive_errors(directory: Path | str, wrong_state_status: int = EXIT_USAGE) -> Iterator[None]:
+def archive_errors(directory: Path | str, wrong_state: type[ProcedureError] = UsageError) -> Iterator[None]:
+    """Raise each error of reading an archive as the error that tells the user whose fault it is."""
     try:
         yield
     except WrongState as error:
         advice = "`comity state verify` names the first wrong file. Replace it, or delete it and those after it"
-        stop(f"{error}. {advice}", wrong_state_status)
+        raise wrong_state(f"{error}. {advice}") from error
     except Misuse as error:
         raise UsageError(str(error)) from error
     except StoreUnavailable as error:
@@ -44,7 +48,6 @@ def archive_errors(directory: Path | str, wrong_state_status: int = EXIT_USAGE) 
 
 
 def verified_log(directory: Path, policy: Policy) -> tuple[VerifiedLog, Checkpoint]:
-    if not is_dir(directory):
-        raise UnavailableError(f"{directory}: there is no such directory")
+    require_folder(directory)
     checkpoint = read_checkpoint(directory, policy)
     return VerifiedLog(ArchiveFolder(directory), checkpoint), checkpoint

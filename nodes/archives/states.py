@@ -3,40 +3,86 @@
 import secrets
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import NamedTuple
 
-import click
-
-from comity._api.client.errors import ClientError
-from comity._api.client.following import checkpoint_for, followed
-from comity._api.client.http import Client
-from comity._api.client.state_export import StatesDownload, download_state
-from comity._ledger.audit.periods.export import due_month_end, export_states, month_ends
-from comity._ledger.audit.periods.states import KeptStates
-from comity._ledger.errors import LedgerError
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
+from comity._api.runtime.progress import Feedback, Progress
+from comity._contracts.audit.replay import ContractReplay
+from comity._ledger.archive.proofs import ArchiveFolder
+from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE
+from comity._ledger.audit.periods.export import due_month_end, export_states, month_ends, open_segments, proven_record
+from comity._ledger.audit.periods.states import KeptStates, WrongState
+from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.paths import is_dir
-from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord
-from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-from comity._nodes.archives.reading import archive_errors, states_of, verified_log
-from comity._nodes.cli.offline import progress_bar
-from comity._nodes.exit_status import EXIT_FAILED
+from comity._ledger.tlog.policy import Policy, parse_policy
+from comity._nodes.archives.coverage import Coverage, Span
+from comity._nodes.archives.later_release import later_format_errors
+from comity._nodes.archives.periods import size_at
+from comity._nodes.archives.reading import archive_errors, require_folder, states_of, verified_log
 
 
-def fetch_states(client: Client, directory: Path, policy: bytes, progress: Callable[[int, int], None]) -> None:
-    """Add the states of the gateway's backup to ARCHIVE.states. A failure is only a warning."""
-    try:
-        StatesDownload(
-            client, states_of(directory, None), verified_log(directory, parse_policy(policy))[0], progress
-        ).run()
-    except (ClientError, LedgerError, OSError) as error:
-        click.echo(f"warning: {directory} is up to date, but its states were not fetched: {error}", err=True)
+class StateFile(NamedTuple):
+    file: str
+    bytes: int
+    entries: int
+    height: int
+    time_ms: int
+    state_root: str
+
+    @classmethod
+    def of(cls, kept: KeptStates, size: int, record: BlockRecord) -> StateFile:
+        path = kept.path(size)
+        return cls(str(path), path.stat().st_size, size, record.height, record.time_ms, record.state_root.hex())
+
+
+def make_states(
+    directory: Path, policy: Policy, kept: KeptStates, place: Span | int | None, feedback: Feedback
+) -> list[StateFile] | None:
+    """Save the state at `place`, or at the end of each month. Return the new files, or None if no month has ended."""
+    with archive_errors(directory, RefusedError), later_format_errors(), feedback.progress("entries") as progress:
+        log, _ = verified_log(directory, policy)
+        sizes = list(month_ends(log, 0)) if place is None else [size_at(log, place, is_end=True)]
+        if isinstance(place, Span) and (coverage := Coverage(*place, log.reach_ms)).is_failure:
+            raise UnavailableError(f"{coverage.sentence()} To export the last state, pass --at {log.size}")
+        if not all(sizes):
+            raise UsageError(f"--at: {directory} has no block by then")
+        records = {size: log.record_before(size) for size in sizes}
+        kept.folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
+        if present := max(set(sizes).intersection(kept.sizes()), default=0):
+            kept.verify(present, records[present])  # it rests on the increments before it
+        if damage := (segments := open_segments(kept, log)).damage():
+            feedback.tell(f"warning: {damage}: the states of the segments are made again")
+            segments.discard()
+        added = export_states(directory, policy, ContractReplay(), kept, sizes, progress)
+        return [StateFile.of(kept, size, records[size]) for size in added] if sizes else None
+
+
+def verify_states(directory: Path, policy: Policy, kept: KeptStates) -> list[StateFile]:
+    """Verify each kept state against its cosigned root. Raises RefusedError for the first that is invalid."""
+    valid: list[StateFile] = []
+    require_folder(kept.folder)
+    with archive_errors(directory), later_format_errors():
+        for size in kept.sizes():
+            try:
+                checkpoint = verified_log(directory, policy)[1]
+                kept.require_within(size, checkpoint.size)
+                record = proven_record(ArchiveFolder(directory), checkpoint, size)
+                kept.verify(size, record)
+            except (WrongState, Misuse) as error:
+                reason = str(error) if str(kept.folder) in str(error) else f"{kept.path(size)}: {error}"
+                raise RefusedError(f"{reason}. The {len(valid)} states before it are valid") from error
+            valid.append(StateFile.of(kept, size, record))
+        if damage := open_segments(kept, verified_log(directory, policy)[0]).damage():
+            raise RefusedError(f"{damage}. It only slows down an audit, and `comity state export` repairs it")
+    return valid
 
 
 def add_due_state(
     directory: Path,
     policy: bytes,
-    progress: Callable[[int, int], None] | None = None,
+    tell: Callable[[str], None],
+    progress: Progress | None = None,
     *,
     create: bool = False,
     all_months: bool = False,
@@ -53,36 +99,20 @@ def add_due_state(
         parsed = parse_policy(policy)
         log, _ = verified_log(directory, parsed)
         if due := due_month_end(kept, log):
-            from comity._contracts.audit.replay import ContractReplay
-
             sizes = [due, *month_ends(log, due)] if all_months else [due]
             for size in export_states(directory, parsed, ContractReplay(), kept, sizes, progress):
-                click.echo(f"{kept.path(size)}: saved the state at the end of a month", err=True)
+                tell(f"{kept.path(size)}: saved the state at the end of a month")
     except (LedgerError, OSError) as error:
-        click.echo(f"warning: {directory} is up to date, but its monthly state was not saved: {error}", err=True)
+        tell(f"warning: {directory} is up to date, but its monthly state was not saved: {error}")
         return
     try:
         if sizes := kept.sizes():
             kept.check_file(secrets.choice(sizes))
     except (LedgerError, OSError) as error:
         advice = "delete it and the later states, and they are made again"
-        click.echo(f"warning: {directory} is up to date, but {error}: {advice}", err=True)
+        tell(f"warning: {directory} is up to date, but {error}: {advice}")
 
 
-def warn_of_repairs(directory: Path, files: int) -> None:
+def warn_of_repairs(directory: Path, files: int, tell: Callable[[str], None]) -> None:
     if files:
-        click.echo(f"warning: {directory}: {files} old files were damaged or missing, and were fetched again", err=True)
-
-
-def download_present_state(client: Client, gateway: str, policy: bytes, kept: KeptStates) -> dict[str, Any]:
-    def checkpoint() -> Checkpoint:
-        return verify_checkpoint(checkpoint_for(client, policy), parse_policy(policy))
-
-    with archive_errors(gateway, EXIT_FAILED), progress_bar("parts") as progress:
-        policy = followed(client, policy)
-        return _row(kept, *download_state(client, checkpoint, kept, progress))
-
-
-def _row(kept: KeptStates, size: int, record: BlockRecord) -> dict[str, Any]:
-    block = {"height": record.height, "time_ms": record.time_ms, "state_root": record.state_root.hex()}
-    return {"file": str(kept.path(size)), "bytes": kept.path(size).stat().st_size, "entries": size, **block}
+        tell(f"warning: {directory}: {files} old files were damaged or missing, and were fetched again")

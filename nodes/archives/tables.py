@@ -3,18 +3,16 @@
 import datetime
 import hashlib
 import importlib.util
-import json
 from collections.abc import Sequence
 from contextlib import closing
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from pathlib import Path
-
-import click
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.kinds import ENVELOPE, GOODS
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.progress import Feedback
 from comity._api.runtime.rare_collections import rare_collections
 from comity._api.runtime.trust_files import follow_membership
 from comity._api.tables.builder import update_tables
@@ -28,12 +26,12 @@ from comity._ledger.archive.reader import VerifiedLog
 from comity._ledger.errors import LedgerError, Misuse, code_of
 from comity._ledger.installation import install_command
 from comity._ledger.paths import descendants, exists, is_dir, is_file
+from comity._ledger.safe_text import printable_line
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.archives.coverage import Coverage
-from comity._nodes.archives.later_release import exit_on_later_format
-from comity._nodes.cli.offline import progress_bar
-from comity._nodes.cli.text import printable_line
+from comity._nodes.archives.later_release import later_format_errors
+from comity._nodes.archives.reading import require_folder
 
 _LIBRARIES = {"xlsx": "openpyxl", "parquet": "pyarrow"}
 
@@ -45,7 +43,6 @@ class TableRequest:
     days: tuple[datetime.date | None, datetime.date | None] = (None, None)
     files: FileSource = field(default_factory=lambda: GivenFiles({}))
     keys: Sequence[EnvelopePrivateKey] = ()
-    allow_partial: bool = False
 
     @property
     def database(self) -> Path:
@@ -65,7 +62,13 @@ class TableResult:
 
 
 def write_tables(
-    archive: Path, checkpoint: Checkpoint, request: TableRequest, *, anew: bool = False, size: int | None = None
+    archive: Path,
+    checkpoint: Checkpoint,
+    request: TableRequest,
+    feedback: Feedback,
+    *,
+    anew: bool = False,
+    size: int | None = None,
 ) -> TableResult:
     """Write the tables as of a verified checkpoint, or of its first `size` entries. Raises LedgerError or OSError.
 
@@ -83,13 +86,15 @@ def write_tables(
             database.clear()
         if database.position.size > checkpoint.size:
             raise Misuse(f"{request.database}: was built from more entries than {archive} has: name another folder")
-        with progress_bar("entries") as progress:
+        with feedback.progress("entries") as progress:
             read = update_tables(database, source, checkpoint, progress)
         incomplete = complete_contents(database, request.files, request.keys)
-        with progress_bar("tables") as progress:
+        with feedback.progress("tables") as progress:
             files = write_files(database, request.folder, request.file_format, request.days, progress)
         with database.transaction(write=False):
             set_aside = missing_parts(database)
+    for each in set_aside:
+        feedback.tell(printable_line(f"warning: the tables lack {each.record} ({each.part}): {each.reason}"))
     return TableResult(checkpoint.size, read, files, incomplete, set_aside)
 
 
@@ -103,9 +108,9 @@ def given_files(paths: Sequence[Path]) -> GivenFiles:
 
 
 def export_tables(
-    archive: Path, policy_path: Path, genesis_path: Path | None, request: TableRequest, as_json: bool
-) -> None:
-    """Verify the archive's checkpoint, write the tables and report, or exit with an error."""
+    archive: Path, policy_path: Path, genesis_path: Path | None, request: TableRequest, feedback: Feedback
+) -> tuple[TableResult, Coverage]:
+    """Verify the archive's checkpoint, and write the tables. Raises ProcedureError."""
     first, last = request.days
     if first and last and first > last:
         raise UsageError(f"--to: expected {first} or later, got {last}")
@@ -117,16 +122,15 @@ def export_tables(
     if library is not None and importlib.util.find_spec(library) is None:
         advice = f"use csv, or run {install_command('tables')}"
         raise UnavailableError(f"--format {request.file_format} needs {library}: {advice}")
-    if not is_dir(archive):
-        raise UnavailableError(f"{archive}: there is no such directory")
+    require_folder(archive)
     policy = read_policy(policy_path)
     try:
         note = ArchiveFolder(archive).checkpoint()
         changes = read_small_file(archive / MEMBERSHIP) if exists(archive / MEMBERSHIP) else b""
         checkpoint = verify_checkpoint(note, parse_policy(follow_membership(policy, note, genesis_path, changes)))
-        with exit_on_later_format():
+        with later_format_errors():
             coverage = Coverage.of_days(first, last, VerifiedLog(ArchiveFolder(archive), checkpoint).reach_ms)
-            result = write_tables(archive, checkpoint, request)
+            return write_tables(archive, checkpoint, request, feedback), coverage
     except Misuse as error:
         raise UsageError(str(error)) from error
     except LedgerError as error:
@@ -134,27 +138,3 @@ def export_tables(
         raise RefusedError(f"{archive}: {error}{advice if code_of(error) == 'log_differs' else ''}") from error
     except OSError as error:
         raise UnavailableError(f"{error.filename or request.folder}: {error.strerror or error}") from error
-    with coverage.stated(as_json, request.allow_partial):
-        _print(request, result, as_json)
-
-
-def warn_of_set_aside(missing: Sequence[MissingPart]) -> None:
-    for each in missing:
-        click.echo(printable_line(f"warning: the tables lack {each.record} ({each.part}): {each.reason}"), err=True)
-
-
-def _print(request: TableRequest, result: TableResult, as_json: bool) -> None:
-    warn_of_set_aside(result.set_aside)
-    if as_json:
-        shown = {"folder": str(request.folder), **asdict(result)}
-        click.echo(json.dumps(shown | {"set_aside": [each._asdict() for each in result.set_aside]}, indent=2))
-        return
-    for name, rows in result.files.items():
-        click.echo(f"{request.folder / name}: {rows} rows")
-    click.echo(f"{result.entries_read} of {result.size} entries were new; the tables are kept in {request.database}")
-    if result.incomplete_versions:
-        click.echo(
-            f"warning: {result.incomplete_versions} versions of declarations or imports lack their goods list or "
-            "envelope, or no key opens it. Add --attachment, or --gateway with --as and --key",
-            err=True,
-        )

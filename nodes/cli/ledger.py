@@ -13,9 +13,9 @@ import click
 from comity._ledger.binding import parse_genesis_sha256
 from comity._ledger.errors import LedgerError
 from comity._ledger.paths import is_file
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.contexts.names import USED
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _HELD, _SERVED, _UNBOUND = "comity._ledger.held", "comity._ledger.served", "comity._ledger.unbound"

@@ -1,4 +1,4 @@
-"""Shared code of the commands: reading files, policies and archives, showing progress, and exiting with an error.
+"""Shared code of the commands: reading options, showing progress, and exiting with an error.
 
 Nothing here uses a network. The light install is enough.
 """
@@ -8,12 +8,14 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.progress import Feedback
 from comity._api.runtime.trust_files import has_advice, stale_policy_hint
 from comity._nodes.exit_status import EXIT_USAGE
 from comity._nodes.terminal import unfiltered
@@ -140,6 +142,9 @@ def progress_bar(what: str) -> Iterator[Callable[[int, int], None]]:
             progress.update(task, completed=done, total=total, rate=rate)
 
         yield show
+
+
+TERMINAL = Feedback(partial(click.echo, err=True), progress_bar)
 
 
 class _PlainProgress:

@@ -19,6 +19,7 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.codes import hash_digits
 from comity._ledger.paths import exists, is_dir, read_if_present
+from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import Statement, parse_statement, parse_statement_sequence
 from comity._ledger.time_format import DAY, time_text
 from comity._ledger.tlog.entry import parse_entry
@@ -42,7 +43,6 @@ from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, stop
 from comity._nodes.cli.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_all, send_one
-from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import TIME_MS, Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command

@@ -1,7 +1,6 @@
 """Formats masses, times and tables for people."""
 
 import datetime
-import json
 import shutil
 import sys
 import textwrap
@@ -9,9 +8,9 @@ import unicodedata
 from collections.abc import Iterator, Sequence
 
 from comity._api.messages.formatting import mass
+from comity._ledger.safe_text import printable_line
 
 _MIN_WIDTH = 20
-_NO_BREAK_SPACES = "\N{NO-BREAK SPACE}\N{NARROW NO-BREAK SPACE}"  # they group the digits of a number
 # The columns that a narrow terminal may cut. A time keeps its minutes.
 _SHORT_WIDTHS = {"SINCE": 17, "RECORDED": 17, "DECLARATIONS": 24}
 
@@ -78,8 +77,3 @@ def table(header: Sequence[str], rows: Sequence[Sequence[str]]) -> Iterator[str]
 def _indented(text: str, room: int) -> list[str]:
     chars = room if width_of(text) == len(text) else room // 2
     return textwrap.wrap(text, chars, initial_indent="  ", subsequent_indent="    ", break_on_hyphens=False)
-
-
-def printable_line(text: str) -> str:
-    """Escape the characters with which an untrusted text could imitate another line or control the terminal."""
-    return "".join(char if char.isprintable() or char in _NO_BREAK_SPACES else json.dumps(char)[1:-1] for char in text)

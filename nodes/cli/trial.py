@@ -9,12 +9,12 @@ import click
 from comity._contracts.equipment.subjects import plain_subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.reference.advice import advice_of
+from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import open_client
 from comity._nodes.cli.ledger import command_parameter
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.record_text import View, fact_lines, obstacle_text
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 

@@ -8,7 +8,8 @@ import click
 
 from comity._api.protocol.lanes import MAX_REASON_CHARS
 from comity._contracts.kernel.note_roles import lifting_note
-from comity._nodes.cli.text import local_time, printable_line
+from comity._ledger.safe_text import printable_line
+from comity._nodes.cli.text import local_time
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client

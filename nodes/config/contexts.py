@@ -13,6 +13,7 @@ from comity._ledger.keys.token_uri import SCHEME
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
 from comity._ledger.paths import is_file, matching
+from comity._api.runtime.failures import UsageError
 
 FOLDER_VARIABLE = "COMITY_CONTEXTS"
 NAME_VARIABLE = "COMITY_CONTEXT"
@@ -24,7 +25,7 @@ _is_name = re.compile(r"\w[\w.-]{0,63}").fullmatch
 
 def _read(file: Path) -> bytes:
     if file.stat().st_size > _MAX_FILE_BYTES:
-        raise click.UsageError(f"{file}: too large: expected at most {_MAX_FILE_BYTES} bytes")
+        raise UsageError(f"{file}: too large: expected at most {_MAX_FILE_BYTES} bytes")
     return file.read_bytes()
 
 
@@ -75,15 +76,15 @@ class ContextFolder:
         try:
             values = dict(TomlText(_read(file)).values)
         except UnparsableInput as error:
-            raise click.UsageError(f"{file}: {error}") from error
+            raise UsageError(f"{file}: {error}") from error
         gateways = values.pop("gateways", [])
         if not isinstance(gateways, list) or not all(isinstance(each, str) for each in gateways):
-            raise click.UsageError(
+            raise UsageError(
                 f'{file}: gateways: expected a list of addresses, such as ["https://gateway.example"]'
             )
         for key, text in values.items():
             if key not in _KEYS or not isinstance(text, str):
-                raise click.UsageError(f"{file}: {key:.40}: expected a text under one of the keys {', '.join(_KEYS)}")
+                raise UsageError(f"{file}: {key:.40}: expected a text under one of the keys {', '.join(_KEYS)}")
         places = (self._place(values.get(each, "")) for each in ("key", "policy", "gateway_ca"))
         return Context(name, tuple(gateways), values.get("as", ""), *places)
 
@@ -104,12 +105,12 @@ class ContextFolder:
 
     def _file(self, name: str) -> Path:
         if not _is_name(name):
-            raise click.UsageError(f"expected a context's name of letters, digits, dots and hyphens, got {name!r:.70}")
+            raise UsageError(f"expected a context's name of letters, digits, dots and hyphens, got {name!r:.70}")
         return self.path / f"{name}.toml"
 
     def _existing_file(self, name: str) -> Path:
         file = self._file(name)
         if not is_file(file):
             known = ", ".join(self.names()) or "none, and `comity context add` makes one"
-            raise click.UsageError(f"there is no context {name} in {self.path}; it has {known}")
+            raise UsageError(f"there is no context {name} in {self.path}; it has {known}")
         return file

@@ -29,7 +29,7 @@ _RATE_DIGITS = 4  # significant ones
 
 
 def prepare_comparison(key_paths: Sequence[Path], attachments: Sequence[Path]) -> ValueComparison:
-    """Read the keys and find the envelopes, or exit with an error."""
+    """Read the keys and find the envelopes. Raises ProcedureError."""
     keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in key_paths]
     # A gateway's folder or its backup may hold terabytes of photos, so its files are found by name.
     stores = [path for path in attachments if is_dir(path) and any(matching(path, _STORED_FILE))]

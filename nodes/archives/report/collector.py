@@ -5,8 +5,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import click
-
+from comity._api.runtime.progress import Feedback
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement
 from comity._contracts.queries.audit_figures import AuditStatistics
@@ -40,7 +39,7 @@ class ReportCollector:
         if self._values is not None:
             self._values.add(record, opening)
 
-    def finish(self, directory: Path, report: AuditReport) -> None:
+    def finish(self, directory: Path, report: AuditReport, feedback: Feedback) -> None:
         """Limit the statistics to the period, and give them exact durations."""
         if not report.holds or report.origin is None or report.root is None:
             return
@@ -48,7 +47,7 @@ class ReportCollector:
         self.figures.countries = _countries(directory, checkpoint)
         measured = self.figures.measured
         if self.figures.has_old_records and report.period is None:
-            measured = _measure_again(directory, checkpoint)
+            measured = _measure_again(directory, checkpoint, feedback)
         elif report.before or (report.period and report.period.first):
             # The audit has not read the earlier waivers.
             measured = [found for found in measured if found.interval not in ("waiver", BORDER_WAIVED)]
@@ -66,11 +65,11 @@ def _countries(directory: Path, checkpoint: Checkpoint) -> dict[str, str]:
     return {}
 
 
-def _measure_again(directory: Path, checkpoint: Checkpoint) -> list[Measurement]:
+def _measure_again(directory: Path, checkpoint: Checkpoint, feedback: Feedback) -> list[Measurement]:
     reader = DwellLogReader([])
     try:
         read_executing(reader, read_entries(directory, checkpoint), checkpoint.size)
     except LedgerError as error:  # the archive has changed since it was audited
-        click.echo(f"{directory}: the report has no dwell times: {error}", err=True)
+        feedback.tell(f"{directory}: the report has no dwell times: {error}")
         return []
     return reader.measured

@@ -34,7 +34,7 @@ from comity._nodes.archives.report.markup import (
     new_page,
     page_bytes,
 )
-from comity._nodes.cli.archives import attention as _attention
+from comity._nodes.archives import attention as _attention
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500

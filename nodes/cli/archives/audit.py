@@ -1,6 +1,6 @@
 """The command `comity audit`: checks an archive, or one period of it, offline, and prints or writes the report.
 
-The checks themselves are in `ledger.audit`. The light install is enough.
+The procedure is in `nodes.archives.audit`. The light install is enough.
 """
 
 import json
@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING
 import click
 
 from comity._ledger.paths import is_file
-from comity._nodes.archives.periods import Span
+from comity._nodes.archives.coverage import Span
 from comity._nodes.cli.archives.options import PLACE, partial_option
-from comity._nodes.cli.offline import genesis_option, stop
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.cli.offline import TERMINAL, genesis_option
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity._nodes.archives.audit import AuditOutputs, AuditResult
@@ -162,43 +162,20 @@ def audit(
     Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error or a wrong state, 3 a file cannot be read or
     written, the archive ends before a past period does, or it needs a later release.
     """
-    from comity._nodes.archives.audit import (
-        AuditOutputs,
-        AuditScope,
-        _prepare_values,
-        _read_inputs,
-        _run,
-        _write_outputs,
-    )
-    from comity._nodes.archives.report.collector import ReportCollector
+    from comity._nodes.archives.audit import AuditOutputs, AuditScope, run_audit
 
     scope = AuditScope(first, last, join_paths, since_path, states_path)
-    outputs = AuditOutputs(save_path, html_path, values_path, tables_path, evidence_path, language, target_t, baseline)
-    # 1. Whatever is wrong with the options fails now, and not after hours of auditing.
-    _check_pages(outputs)
-    inputs = _read_inputs(directory, policy_path, genesis_path, scope, outputs)
-    passed_on = (html_path, tables_path, directory, policy_path, save_path, since_path, *join_paths)
-    values = _prepare_values(values_path, envelope_keys, attachments, passed_on)
-    collector = ReportCollector(values) if html_path or values_path else None
-
-    # 2. Audit, write the files, and print the verdict.
-    result = _run(inputs, scope, collector, save_path, jobs, dask)
-    _write_outputs(inputs, outputs, result, collector, values)
+    files = (save_path, html_path, values_path, tables_path, evidence_path)
+    outputs = AuditOutputs(*files, language, target_t, baseline, envelope_keys, attachments)
+    for page in filter(None, (html_path, values_path)):
+        _warn_unless_replaced(page)
+    result = run_audit(directory, policy_path, genesis_path, scope, outputs, TERMINAL, jobs=jobs, dask=dask)
     _print_result(directory, outputs, result, as_json=as_json)
-
-    # 3. Choose the exit status.
     if result.coverage is not None:
         result.coverage.require(allow_partial)
     if not result.report.holds:
         raise SystemExit(EXIT_FAILED)
     raise SystemExit(EXIT_UNAVAILABLE if result.unwritten else EXIT_OK)
-
-
-def _check_pages(outputs: AuditOutputs) -> None:
-    for page in filter(None, (outputs.html, outputs.values)):
-        _warn_unless_replaced(page)
-    if outputs.html is None and (outputs.target_t or outputs.baseline):
-        stop("--target and --baseline are for the page: add --html", EXIT_USAGE)
 
 
 def _print_result(directory: Path, outputs: AuditOutputs, result: AuditResult, *, as_json: bool) -> None:

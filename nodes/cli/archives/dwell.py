@@ -18,9 +18,9 @@ from comity._nodes.cli.archives.figure_options import (
     utc_offset_option,
     zone_name,
 )
-from comity._nodes.cli.archives.options import partial_option
+from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.days import chosen_days
-from comity._nodes.cli.offline import policy_option
+from comity._nodes.cli.offline import TERMINAL, policy_option
 
 if TYPE_CHECKING:
     from comity._contracts.queries.archive_index.index import ArchiveIndex
@@ -76,14 +76,14 @@ def dwell_command(
         )
         return first_day, last_day, [each for each in measured if post in ("", each.post)]
 
-    with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
+    with closing(IndexedArchive(directory, policy_path, TERMINAL, size, index_folder, not no_index)) as archive:
         first_day, last_day, within = archive.ask(question)
         missing = archive.name_missing(DWELL_TIMES)
     found = dwell.figures(within, utc_offset_min)
     shown = dwell.document(archive.checkpoint.origin, archive.size, first_day, last_day, post, found, utc_offset_min)
     shown |= missing
     coverage = Coverage.of_days(first, last, archive.reach_ms, utc_offset_min)
-    with coverage.stated(as_json, allow_partial or size is not None):
+    with stating(coverage, as_json, allow_partial or size is not None):
         if as_json:
             click.echo(dwell.encode_report(shown))
         elif not coverage.is_empty:

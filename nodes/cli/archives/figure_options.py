@@ -95,6 +95,3 @@ def zone_name(offset_min: int) -> str:
     return f"UTC{'+' if offset_min > 0 else '-'}{hours}:{minutes:02}" if offset_min else "UTC"
 
 
-def tonnes(mass_g: int) -> str:
-    """Format a mass as tonnes with three decimals, rounded down to the kilogram."""
-    return f"{mass_g // 1_000_000:,}.{mass_g // 1000 % 1000:03}"

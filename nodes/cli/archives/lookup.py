@@ -19,17 +19,17 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists
+from comity._ledger.safe_text import printable_line
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.archives.coverage import Coverage
 from comity._nodes.cli.archives.figure_options import index_options
-from comity._nodes.cli.archives.options import partial_option
+from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.keys import write_new
-from comity._nodes.cli.offline import stop
+from comity._nodes.cli.offline import TERMINAL, stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_csv, reliance_lines
 from comity._nodes.cli.subjects import is_in_final_state
-from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import hold_warnings
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
@@ -130,7 +130,7 @@ def find(
         missing = cast("ArchiveLookup", source).name_missing() if archive else {}
         for line in [] if archive else hold_warnings(cast("Client", source), identifier):
             click.echo(f"warning: {line}", err=True)
-    with coverage.stated(as_json, allow_partial) if coverage else nullcontext():
+    with stating(coverage, as_json, allow_partial) if coverage else nullcontext():
         if as_json:
             files = {} if out is None else {"written": [str(path) for path in written.values()]}
             click.echo(json.dumps({"found": found, "more": more, **files, **missing}, indent=2, ensure_ascii=False))
@@ -168,7 +168,7 @@ def _print_reliance(
         from comity._api.client.recalls import fetch_reliance
 
         reliance = fetch_reliance(source, signer, kid, days.from_ms, days.until_ms)
-    with coverage.stated(as_json or as_csv, allow_partial) if coverage else nullcontext():
+    with stating(coverage, as_json or as_csv, allow_partial) if coverage else nullcontext():
         if as_json:
             click.echo(json.dumps(reliance, indent=2, ensure_ascii=False))
         elif as_csv:
@@ -250,7 +250,7 @@ def _open_source(
             stop("--archive needs --policy: the keys that you trust", EXIT_USAGE)
         from comity._nodes.archives.lookup import open_archive
 
-        with open_archive(archive, policy_path, index_folder, keep_index=not no_index) as found:
+        with open_archive(archive, policy_path, TERMINAL, index_folder, keep_index=not no_index) as found:
             yield found
         return
     if policy_path is not None:

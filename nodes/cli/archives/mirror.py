@@ -1,20 +1,8 @@
-"""The command `comity mirror`: keeps an archive up to date from a gateway, and verifies what it adds.
+"""The command `comity mirror`: keeps an archive up to date from a gateway."""
 
-The archive is consistent at every moment, even if the command is interrupted. If the gateway serves a conflicting
-history, the command saves both checkpoints and exits. Signatures and execution of statements are checked by `comity
-audit`, not here.
-
-## Keep an archive
-
-An archive is a C2SP tlog-tiles log that any web server can serve. **It contains every entry**, so its files are created
-readable only by your user. To let a web server or other users read it, run `chmod -R go+rX archive`.
-
-`comity export` and `comity mirror` fetch only new entries, even after a power cut. To detect disk corruption, each run
-also verifies the next 1,024 old bundles of 256 entries, and fetches damaged ones again with a warning. The file
-`archive.recheck` records the progress.
-"""
-
+import json
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -23,13 +11,14 @@ import click
 from comity._api.runtime.stop_signals import StopRequest
 from comity._ledger.archive.recheck import RECHECK_BUNDLES
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import gateway_option, signer_options
-from comity._nodes.cli.offline import genesis_option, policy_option, stop
+from comity._nodes.cli.connection import connect, gateway_option, signer_options
+from comity._nodes.cli.offline import TERMINAL, genesis_option, policy_option, stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_USAGE
 
 if TYPE_CHECKING:
-    pass
+    from comity._ledger.archive.export import ExportReport
+    from comity._nodes.archives.mirror import Mirror
 
 
 recheck_option = click.option(
@@ -91,11 +80,43 @@ def mirror(
     or up to date with --once; 1 the gateway's data is invalid; 2 usage error; 3 the disk or, with --once, the gateway
     is unavailable.
     """
-    from comity._nodes.archives.mirror import Mirror
-
     if participant_id is None:
         stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_USAGE)
     with closing(StopRequest()) as stop_request:
-        Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json, recheck).run(
+        open_mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json, recheck).run(
             stop_request, every_s, once, all_months=once
         )
+
+
+def open_mirror(
+    directory: Path,
+    gateway: str,
+    policy_path: Path,
+    genesis_path: Path | None,
+    participant_id: str,
+    key: KeyLocation | None,
+    as_json: bool,
+    recheck: int,
+) -> Mirror:
+    """Return a mirror that prints its updates."""
+    from comity._nodes.archives.mirror import Mirror
+
+    def show(done: ExportReport, took_s: float) -> None:
+        checkpoint = done.checkpoint
+        if not as_json:
+            click.echo(f"{checkpoint.size} entries, {done.written} files written, root {checkpoint.root.hex()}")
+            return
+        shown = {
+            "directory": str(directory),
+            "origin": checkpoint.origin,
+            "size": checkpoint.size,
+            "root": checkpoint.root.hex(),
+            "files_written": done.written,
+            "files_removed": done.removed,
+            "files_repaired": done.repaired,
+            "took_ms": round(took_s * 1000),
+        }
+        click.echo(json.dumps(shown))
+
+    client = partial(connect, gateway, participant_id, key)
+    return Mirror(directory, gateway, policy_path, genesis_path, client, show, TERMINAL, recheck)

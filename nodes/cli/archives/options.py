@@ -1,10 +1,13 @@
 """The options that name a part of an archive, and the statement of what an answer covers."""
 
 import datetime
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import click
 
+from comity._nodes.archives.coverage import DAY_MS, Coverage, Span
 from comity._nodes.cli.offline import DAY, MONTH
 
 _MAX_ENTRY_DIGITS = 12
@@ -19,7 +22,7 @@ class _PlaceType(click.ParamType[Span | int]):
         text = str(value).strip()
         if text.isascii() and text.isdigit() and len(text) <= _MAX_ENTRY_DIGITS:
             return int(text)
-        for kind, end_ms in ((DAY, lambda from_ms: from_ms + _DAY_MS), (MONTH, next_month_ms)):
+        for kind, end_ms in ((DAY, lambda from_ms: from_ms + DAY_MS), (MONTH, next_month_ms)):
             try:
                 from_ms = int(kind.convert(text, param, ctx).replace(tzinfo=datetime.UTC).timestamp()) * 1000
             except click.BadParameter:
@@ -35,3 +38,14 @@ PLACE = _PlaceType()
 partial_option = click.option(
     "--allow-partial", is_flag=True, help="Succeed even if the archive ends before a past period does."
 )
+
+
+@contextmanager
+def stating(coverage: Coverage, as_json: bool, allow_partial: bool) -> Iterator[None]:
+    """Frame an answer that is being printed: a gap comes before it, and decides the exit status."""
+    if not coverage.is_complete:
+        click.echo(coverage.sentence(), err=as_json)
+    yield
+    if coverage.is_complete and not as_json:
+        click.echo(coverage.sentence(), err=True)  # scripts read the rows up to the end of the output
+    coverage.require(allow_partial)

@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._nodes.archives.coverage import Coverage
-from comity._nodes.cli.archives.figure_options import check_indexed_post, index_options, post_option, tonnes
-from comity._nodes.cli.archives.options import partial_option
-from comity._nodes.cli.offline import MONTH, policy_option, stop
+from comity._nodes.cli.archives.figure_options import check_indexed_post, index_options, post_option
+from comity._api.messages.formatting import tonnes
+from comity._nodes.cli.archives.options import partial_option, stating
+from comity._nodes.cli.offline import MONTH, TERMINAL, policy_option, stop
 from comity._nodes.exit_status import EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -86,11 +87,11 @@ def trade_command(
         figures = (each._asdict() for each in totals)
         return trade.document(archive.checkpoint.origin, index.size, begins, ends, figures, post, flow)
 
-    with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
+    with closing(IndexedArchive(directory, policy_path, TERMINAL, size, index_folder, not no_index)) as archive:
         shown = archive.ask(question) | archive.name_missing(SUMS)
     last_day = last and last.replace(day=calendar.monthrange(last.year, last.month)[1])
     coverage = Coverage.of_days(first, last_day, archive.reach_ms)
-    with coverage.stated(as_json, allow_partial or size is not None):
+    with stating(coverage, as_json, allow_partial or size is not None):
         if as_json:
             click.echo(encode_report(shown))
         elif not coverage.is_empty:

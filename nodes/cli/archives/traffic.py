@@ -8,20 +8,11 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._nodes.archives.coverage import Coverage
-from comity._nodes.cli.archives.figure_options import (
-    check_indexed_post,
-    days_of,
-    first_day_option,
-    index_options,
-    last_day_option,
-    post_option,
-    tonnes,
-    utc_offset_option,
-    zone_name,
-)
-from comity._nodes.cli.archives.options import partial_option
+from comity._nodes.cli.archives.figure_options import check_indexed_post, days_of, first_day_option, index_options, last_day_option, post_option, utc_offset_option, zone_name
+from comity._api.messages.formatting import tonnes
+from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.days import chosen_days
-from comity._nodes.cli.offline import policy_option
+from comity._nodes.cli.offline import TERMINAL, policy_option
 
 if TYPE_CHECKING:
     from comity._contracts.queries.archive_index.index import ArchiveIndex
@@ -83,10 +74,10 @@ def traffic_command(
         period = {"from": dwell.date_text(first_day), "to": dwell.date_text(last_day), "utc_offset_min": utc_offset_min}
         return {"origin": archive.checkpoint.origin, "size": index.size, **period, "post": post or None, **report}
 
-    with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
+    with closing(IndexedArchive(directory, policy_path, TERMINAL, size, index_folder, not no_index)) as archive:
         shown: dict[str, Any] = archive.ask(question) | archive.name_missing(SUMS)
     coverage = Coverage.of_days(first, last, archive.reach_ms, utc_offset_min)
-    with coverage.stated(as_json, allow_partial or size is not None):
+    with stating(coverage, as_json, allow_partial or size is not None):
         if as_json:
             click.echo(dwell.encode_report(shown))
         elif not coverage.is_empty:

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._ledger.paths import is_dir
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

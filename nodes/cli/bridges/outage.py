@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING
 import click
 
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.bridges.lane_data import LineOutput, local_lane
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import open_session
-from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import (
     NO_LIST,
     NO_REASON,

@@ -23,11 +23,11 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_dir
-from comity._nodes.cli.archives.options import partial_option
+from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.keys import write_new
-from comity._nodes.cli.offline import DAY, canonical_identifier, genesis_option, progress_bar, stop
+from comity._nodes.cli.offline import DAY, TERMINAL, canonical_identifier, genesis_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -210,6 +210,7 @@ def _export_tables(
     from comity._api.documents.attachments.envelope import EnvelopePrivateKey
     from comity._api.tables.contents import GatewayFiles
     from comity._nodes.archives.tables import TableRequest, export_tables, given_files
+    from comity._nodes.cli.archives.table_text import print_tables
 
     if source.directory is None or source.policy_path is None or out is None:
         stop(f"--format {file_format} needs DIRECTORY, --policy, and a folder as --out", EXIT_USAGE)
@@ -221,8 +222,10 @@ def _export_tables(
     with ExitStack() as stack:
         client = source.gateway and stack.enter_context(open_client(source.gateway, source.participant_id, source.key))
         files = GatewayFiles(client) if client else given_files(options.attachments)
-        request = TableRequest(out, file_format, days, files, keys, allow_partial)
-        export_tables(source.directory, source.policy_path, genesis_path, request, as_json)
+        request = TableRequest(out, file_format, days, files, keys)
+        result, coverage = export_tables(source.directory, source.policy_path, genesis_path, request, TERMINAL)
+    with stating(coverage, as_json, allow_partial):
+        print_tables(request, result, as_json)
 
 
 def _export_draft(
@@ -286,7 +289,8 @@ def _export_archive(
     from comity._api.client.following import followed
     from comity._ledger.archive.export import export_archive
     from comity._ledger.archive.recheck import next_slice
-    from comity._nodes.archives.states import add_due_state, fetch_states, warn_of_repairs
+    from comity._nodes.archives.state_download import fetch_states
+    from comity._nodes.archives.states import add_due_state, warn_of_repairs
 
     with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
         try:
@@ -301,7 +305,7 @@ def _export_archive(
             stop(str(error), EXIT_FAILED)
         except OSError as error:
             stop(f"{directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
-        fetch_states(client, directory, policy, progress)
+        fetch_states(client, directory, policy, TERMINAL.tell, progress)
     shown = {
         "directory": str(directory),
         "origin": done.checkpoint.origin,
@@ -312,7 +316,7 @@ def _export_archive(
         "files_removed": done.removed,
         "files_repaired": done.repaired,
     }
-    warn_of_repairs(directory, done.repaired)
+    warn_of_repairs(directory, done.repaired, TERMINAL.tell)
     if as_json:
         click.echo(json.dumps(shown, indent=2))
     else:
@@ -321,7 +325,7 @@ def _export_archive(
             advice = "for tables, repeat the command with --format csv --out FOLDER; --help lists the other formats"
             click.echo(f"the folder {directory} holds an archive of the ledger: {advice}", err=True)
     with progress_bar("entries") as progress:
-        add_due_state(directory, policy, progress)
+        add_due_state(directory, policy, TERMINAL.tell, progress)
 
 
 def _export_document(
@@ -357,10 +361,10 @@ def _subject(mrn: str | None, ucr: str | None) -> str:
 
 def _history(directory: Path, policy: bytes, subject: str) -> History:
     from comity._api.documents.history import read_archive
-    from comity._nodes.archives.later_release import exit_on_later_format
+    from comity._nodes.archives.later_release import later_format_errors
 
     try:
-        with exit_on_later_format(), progress_bar("entries") as progress:
+        with later_format_errors(), progress_bar("entries") as progress:
             return read_archive(directory, policy, subject, progress)
     except LedgerError as error:
         stop(f"{directory}: {error}", EXIT_FAILED)

@@ -22,6 +22,7 @@ from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_dir, is_file
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import (
     gateway_option,
     open_client,
@@ -38,7 +39,6 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _MAX_FILES = 10_000

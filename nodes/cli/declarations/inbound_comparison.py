@@ -13,9 +13,10 @@ from comity._api.runtime.input_files import read_pem
 from comity._contracts.declaration.import_procedures import import_state_text
 from comity._contracts.declaration.procedure_marks import RELEASE
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.inbound_arguments import typed_ucr
-from comity._nodes.cli.text import kilograms, printable_line
+from comity._nodes.cli.text import kilograms
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 
 _RESULTS = {

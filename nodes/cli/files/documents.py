@@ -15,6 +15,7 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists, is_file
+from comity._ledger.safe_text import printable_line
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.cli.connection import (
     gateway_option,
@@ -28,7 +29,6 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key, write_new
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
-from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 

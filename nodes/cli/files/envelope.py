@@ -18,6 +18,7 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse, Untrue
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists
+from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import Statement, parse_statement
 from comity._nodes.cli.connection import (
     gateway_option,
@@ -34,7 +35,6 @@ from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_one
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
 

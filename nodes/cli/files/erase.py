@@ -42,12 +42,12 @@ from comity._api.documents.attachments.off_ledger import MAX_REASON_CHARS
 from comity._ledger.algorithms import PrivateKey, PublicKey
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import Statement, is_participant_id, verify_statement
 from comity._ledger.time_format import DAY, time_text
 from comity._nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:

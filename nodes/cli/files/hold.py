@@ -14,13 +14,13 @@ from comity._api.documents.attachments.holds import parse_hold, sign_hold, sign_
 from comity._api.documents.attachments.off_ledger import MAX_REASON_CHARS
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._ledger.time_format import DAY, time_text
 from comity._nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity._nodes.cli.files.erase import is_signed
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.subjects import is_plate
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:

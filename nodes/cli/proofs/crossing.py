@@ -15,6 +15,7 @@ from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.corridor import corridor_option
 from comity._nodes.cli.help.group import OrderedGroup
@@ -23,7 +24,6 @@ from comity._nodes.cli.ledger import command_parameter
 from comity._nodes.cli.offline import canonical_identifier, progress_bar, stop
 from comity._nodes.cli.proofs import printing
 from comity._nodes.cli.proofs.contents_options import contents_options
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

@@ -10,11 +10,11 @@ import click
 from comity._api.runtime.input_files import read_policy
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import canonical_identifier, policy_option, read_scanned, stop
 from comity._nodes.cli.proofs.verify import report
-from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Quantity, time_ms
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity._nodes.shell_commands import command

@@ -14,11 +14,11 @@ import click
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists, is_dir, matching
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_new
-from comity._nodes.cli.offline import stop
-from comity._nodes.cli.text import printable_line
+from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
 
@@ -220,7 +220,7 @@ def _compare(archives: tuple[Path, Path], policy_paths: tuple[Path, ...], out: P
     from comity._ledger.evidence.bundle import SignedHead
     from comity._nodes.archives.comparison import compare_archives
 
-    found = compare_archives(archives, policy_paths)
+    found = compare_archives(archives, policy_paths, progress_bar)
     click.echo(json.dumps(found.as_dict(), indent=2) if as_json else found.sentence)
     if found.is_one_history:
         return

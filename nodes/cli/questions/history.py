@@ -9,15 +9,16 @@ from typing import Any
 import click
 
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.archives.figure_options import index_options
 from comity._nodes.cli.connection import gateway_option, signer_options
-from comity._nodes.cli.offline import stop
+from comity._nodes.cli.offline import TERMINAL, stop
 from comity._nodes.cli.questions.records import statements_of
 from comity._nodes.cli.record_text import View, fields_text
 from comity._nodes.cli.session import FILE, open_session
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, exact_subject, is_plate, subject_of
-from comity._nodes.cli.text import local_time, printable_line, table
+from comity._nodes.cli.text import local_time, table
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 # These would fill the screen, and `--json` has them.
@@ -76,7 +77,7 @@ def _read_archive(
     from comity._nodes.archives.index import IndexedArchive
     from comity._nodes.archives.record_history import history_of
 
-    with closing(IndexedArchive(directory, policy_path, None, index_folder, not no_index)) as archive:
+    with closing(IndexedArchive(directory, policy_path, TERMINAL, None, index_folder, not no_index)) as archive:
         statements = archive.ask(lambda index: list(history_of(index, archive.source, contract, subject)))
     click.echo(Coverage(None, None, archive.reach_ms).sentence(), err=True)
     if not statements:

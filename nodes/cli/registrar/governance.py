@@ -37,6 +37,7 @@ from comity._api.runtime.input_files import read_genesis, read_policy, read_smal
 from comity._ledger.binding import is_bound_elsewhere
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
+from comity._ledger.safe_text import printable_line
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.cli.connection import (
     gateway_option,
@@ -58,7 +59,6 @@ from comity._nodes.cli.registrar.handover import announce_handover
 from comity._nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
 from comity._nodes.cli.registrar.require_binding import require_binding
 from comity._nodes.cli.sending import send_one
-from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED
 from comity._nodes.shell_commands import command

@@ -41,8 +41,7 @@ from comity._api.runtime.store_record import StoreRecord
 from comity._ledger.errors import Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_vacant
-from comity._nodes.archives.mirror import Mirror
-from comity._nodes.cli.archives.mirror import recheck_option
+from comity._nodes.cli.archives.mirror import open_mirror, recheck_option
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.contexts.defaults import first_ready
 from comity._nodes.cli.help.group import OrderedGroup
@@ -211,7 +210,7 @@ def backup_archive(
             gateway = f"{'https' if config.public_tls else 'http'}://{address}"
         gateway = first_ready((gateway, *fallbacks))
         began_s = int(time.time())
-        mirror = Mirror(directory, gateway, policy_path, None, participant_id, key, as_json, recheck)
+        mirror = open_mirror(directory, gateway, policy_path, None, participant_id, key, as_json, recheck)
         with closing(StopRequest()) as stop_request:
             mirror.run(stop_request, every_s=0, once=True)
         if stop_request.stop:

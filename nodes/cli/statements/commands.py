@@ -15,6 +15,7 @@ from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.schema import Schema
 from comity._contracts.kernel.typed_plates import plate_doubt
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.next_commands import GROUPS, verbs
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.questions.records import statement_at
@@ -24,7 +25,6 @@ from comity._nodes.cli.statements import defaults
 from comity._nodes.cli.statements.options import check_complete, is_typeable, options_of, payload_of
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, subject_of
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED
 
 # A command's own work, given the subject as it was typed, if it was, and the other options.

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._ledger.errors import Misuse
+from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import Statement
 from comity._nodes.cli.connection import command_ledger, sign_for
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
@@ -19,7 +20,7 @@ from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_lines
 from comity._nodes.cli.session import Session, with_session
-from comity._nodes.cli.text import printable_line, table
+from comity._nodes.cli.text import table
 from comity._nodes.exit_status import EXIT_USAGE
 
 if TYPE_CHECKING:

@@ -7,13 +7,14 @@ from typing import Any, BinaryIO
 import click
 
 from comity._api.documents.formats.errors import with_encoding_advice
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.csv_encoding import encoding_option
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.record_text import fields_text
 from comity._nodes.cli.sending import sign_and_send
 from comity._nodes.cli.session import Session, with_session
-from comity._nodes.cli.text import kilograms, printable_line, table
+from comity._nodes.cli.text import kilograms, table
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _RESULTS = {"register": "proposed", "revise": "proposed", "attest": "attested", "adopt": "adopted"}

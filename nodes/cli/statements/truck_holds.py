@@ -11,13 +11,13 @@ from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.timeline import HELD
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import typed_vehicle
+from comity._ledger.safe_text import printable_line
 from comity._nodes.cli import truck_hold_review as review
 from comity._nodes.cli.dry_run import is_dry_run
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import Session
 from comity._nodes.cli.statements.commands import decide, event_command, event_payload
 from comity._nodes.cli.subjects import mrn_of
-from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
 _INCIDENT, _RESUME = "escort.incident", "escort.resume"

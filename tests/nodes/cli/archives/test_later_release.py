@@ -16,7 +16,7 @@ from comity._ledger.errors import Malformed
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import parse_entry
-from comity._nodes.archives.later_release import exit_on_later_format
+from comity._nodes.archives.later_release import later_format_errors
 from tests.support.commands import run_command
 from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.signed_chain import COSIGNERS, POLICY
@@ -92,9 +92,9 @@ def test_other_readers_decide_by_the_type_of_the_error():
     with pytest.raises(Malformed) as caught:
         parse_entry(cbor.encode({"type": LATER}))
     caught.value.args = ("other words",)
-    with pytest.raises(SystemExit, match="3"), exit_on_later_format():
+    with pytest.raises(SystemExit, match="3"), later_format_errors():
         raise pickle.loads(pickle.dumps(caught.value))
-    with pytest.raises(Malformed), exit_on_later_format():
+    with pytest.raises(Malformed), later_format_errors():
         raise Malformed("unknown_entry", UNKNOWN_KIND)
 
 

@@ -13,7 +13,8 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.audit.periods.states import KeptStates
 from comity._ledger.audit.processes import ProcessRunner
 from comity._ledger.state.statemap import root_of_sorted_leaves
-from comity._nodes.archives.states import add_due_state, fetch_states
+from comity._nodes.archives.state_download import fetch_states
+from comity._nodes.archives.states import add_due_state
 from comity._nodes.cli.servers.backup import _record_success
 from tests.nodes.cli.archives.mirror_support import FakeMirrorGateway, answering
 from tests.nodes.cli.archives.quarter_support import ARCHIVE, audit, state
