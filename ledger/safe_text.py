@@ -20,7 +20,6 @@ _not_printable_ascii = re.compile(r"[^ -~]+")
 _NO_BREAK_SPACES = "\N{NO-BREAK SPACE}\N{NARROW NO-BREAK SPACE}"  # they group the digits of a number
 
 
-
 def escape_controls(text: str, keep: str = "") -> str:
     """Return the text with control and invisible characters escaped, except those in `keep`."""
 
@@ -44,5 +43,3 @@ def _escape(character: str) -> str:
 def printable_line(text: str) -> str:
     """Escape the characters with which an untrusted text could imitate another line or control the terminal."""
     return "".join(char if char.isprintable() or char in _NO_BREAK_SPACES else json.dumps(char)[1:-1] for char in text)
-
-

@@ -55,7 +55,7 @@ class _GuardedStream:
             self._discard_output()
             # A failure of standard error cannot be reported anywhere.
             if self._holds_result:
-                print(f"error: the output cannot be written: {error.strerror or error}", file=sys.stderr, flush=True)
+                sys.stderr.write(f"error: the output cannot be written: {error.strerror or error}\n")
                 raise SystemExit(EXIT_UNAVAILABLE) from error
 
     def _discard_output(self) -> None:

@@ -1,18 +1,6 @@
 """Formats terms, labels and masses in each language of the catalogue."""
 
 from comity._api.messages import catalogue, render
-import datetime
-from collections.abc import Callable, Iterable
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
-import click
-from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP
-from comity._nodes.cli.offline import stop
-from comity._nodes.cli.units import Duration
-from comity._nodes.exit_status import EXIT_USAGE
-from comity._contracts.audit.state_from_archive import ArchivedState
-from comity._contracts.queries.archive_index.index import ArchiveIndex
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 _GRAMS_A_KILOGRAM = 1000
 _THOUSANDS = {"en": ",", "zh": ""}
@@ -57,10 +45,6 @@ def number_text(whole: int, fraction: str, language: str) -> str:
     return f"{thousands}{',' if language in DAY_FIRST else '.'}{fraction}" if fraction else thousands
 
 
-
-
 def tonnes(mass_g: int) -> str:
     """Format a mass as tonnes with three decimals, rounded down to the kilogram."""
     return f"{mass_g // 1_000_000:,}.{mass_g // 1000 % 1000:03}"
-
-

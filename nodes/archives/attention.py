@@ -7,7 +7,7 @@ from itertools import islice
 
 from comity._api.documents.assessment_text import remark_text
 from comity._api.messages import catalogue, render
-from comity._api.messages.formatting import mass, word
+from comity._api.messages.formatting import mass, tonnes, word
 from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.verdict.remark import Remark
 from comity._contracts.verdict.table import TOPICS
@@ -15,7 +15,6 @@ from comity._ledger.audit.attention import AWAITING_RESULT, Attention, Category,
 from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import SHORT, time_text
-from comity._api.messages.formatting import tonnes
 
 MAX_SHOWN_IN_TEXT = 10
 MAX_SHOWN_IN_HTML = 100

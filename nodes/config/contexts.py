@@ -6,14 +6,12 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
-import click
-
+from comity._api.runtime.failures import UsageError
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
 from comity._ledger.keys.token_uri import SCHEME
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
 from comity._ledger.paths import is_file, matching
-from comity._api.runtime.failures import UsageError
 
 FOLDER_VARIABLE = "COMITY_CONTEXTS"
 NAME_VARIABLE = "COMITY_CONTEXT"
@@ -50,10 +48,10 @@ def is_saved(path: Path) -> bool:
 
 
 class ContextFolder:
-    """The contexts of the user, or those in the folder that COMITY_CONTEXTS names."""
+    """A folder with one file for each context."""
 
-    def __init__(self, path: Path | None = None) -> None:
-        self.path = path or Path(os.environ.get(FOLDER_VARIABLE) or Path(click.get_app_dir("comity"), "contexts"))
+    def __init__(self, path: Path) -> None:
+        self.path = path
 
     def names(self) -> list[str]:
         return sorted(each.stem for each in matching(self.path, "*.toml") if _is_name(each.stem))
@@ -79,9 +77,7 @@ class ContextFolder:
             raise UsageError(f"{file}: {error}") from error
         gateways = values.pop("gateways", [])
         if not isinstance(gateways, list) or not all(isinstance(each, str) for each in gateways):
-            raise UsageError(
-                f'{file}: gateways: expected a list of addresses, such as ["https://gateway.example"]'
-            )
+            raise UsageError(f'{file}: gateways: expected a list of addresses, such as ["https://gateway.example"]')
         for key, text in values.items():
             if key not in _KEYS or not isinstance(text, str):
                 raise UsageError(f"{file}: {key:.40}: expected a text under one of the keys {', '.join(_KEYS)}")

@@ -114,8 +114,8 @@ def test_the_audits_page_is_translated_and_links_to_the_tables(archives, tmp_pat
 
 
 def test_every_text_of_the_page_is_in_the_catalogue():
-    folder = ROOT / "nodes/cli/archives"
-    source = "".join(path.read_text() for path in (folder / "audit_html.py", *folder.glob("report/*.py")))
+    folder = ROOT / "nodes/archives"
+    source = "".join(path.read_text() for path in folder.glob("report/*.py"))
     names = {*re.findall(r"""(?:texts|self)\(\s*["']([\w.]+)["']""", source), *re.findall(r'"(limit\.\w+)"', source)}
     names |= {f"interval.{name}" for name in INTERVALS} | {f"check.{check.name.lower()}" for check in AuditCheck}
     words = (ROOT / "nodes/archives/attention.py").read_text()

@@ -21,6 +21,7 @@ from comity._ledger.time_format import SHORT, time_text
 from comity._ledger.tlog.agreed_cosigners import parse_agreed
 from comity._ledger.tlog.key_periods import KeyPeriod
 from comity._ledger.tlog.proof_check import Verdict
+from comity._nodes.archives import attention as _attention
 from comity._nodes.archives.coverage import Coverage
 from comity._nodes.archives.periods import scope_sentences
 from comity._nodes.archives.report import comparisons, summary, traffic
@@ -34,7 +35,6 @@ from comity._nodes.archives.report.markup import (
     new_page,
     page_bytes,
 )
-from comity._nodes.archives import attention as _attention
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500

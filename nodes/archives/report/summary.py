@@ -11,10 +11,10 @@ from comity._contracts.queries.dwell import DAY_MS, MINUTE_MS, day_of
 from comity._contracts.queries.period_figures import PeriodFigures
 from comity._ledger.audit.attention import ROUTINE, Category
 from comity._ledger.audit.report import AuditReport
+from comity._nodes.archives import attention
 from comity._nodes.archives.coverage import Coverage
 from comity._nodes.archives.report.comparisons import carrier_listing, scale_listing
 from comity._nodes.archives.report.markup import Texts, add_text
-from comity._nodes.archives import attention
 
 PILOT_TARGET_T = 10_000_000
 _PILOT_POST = "CNBKT"

@@ -93,5 +93,3 @@ def days_of(first: datetime.datetime | None, last: datetime.datetime | None, mos
 def zone_name(offset_min: int) -> str:
     hours, minutes = divmod(abs(offset_min), 60)
     return f"UTC{'+' if offset_min > 0 else '-'}{hours}:{minutes:02}" if offset_min else "UTC"
-
-

@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.messages.formatting import tonnes
 from comity._nodes.archives.coverage import Coverage
 from comity._nodes.cli.archives.figure_options import check_indexed_post, index_options, post_option
-from comity._api.messages.formatting import tonnes
 from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.offline import MONTH, TERMINAL, policy_option, stop
 from comity._nodes.exit_status import EXIT_USAGE

@@ -7,9 +7,18 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._nodes.archives.coverage import Coverage
-from comity._nodes.cli.archives.figure_options import check_indexed_post, days_of, first_day_option, index_options, last_day_option, post_option, utc_offset_option, zone_name
 from comity._api.messages.formatting import tonnes
+from comity._nodes.archives.coverage import Coverage
+from comity._nodes.cli.archives.figure_options import (
+    check_indexed_post,
+    days_of,
+    first_day_option,
+    index_options,
+    last_day_option,
+    post_option,
+    utc_offset_option,
+    zone_name,
+)
 from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.days import chosen_days
 from comity._nodes.cli.offline import TERMINAL, policy_option

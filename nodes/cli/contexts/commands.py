@@ -9,6 +9,7 @@ import click
 from comity._api.runtime.input_files import read_policy
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.contexts.defaults import from_environment
+from comity._nodes.cli.contexts.folder import user_contexts
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.contexts.option import complete_name
 from comity._nodes.cli.existing_path import ExistingPath
@@ -16,7 +17,7 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.text import table
-from comity._nodes.config.contexts import NAME_VARIABLE, Context, ContextFolder
+from comity._nodes.config.contexts import NAME_VARIABLE, Context
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 _name = click.argument("name", shell_complete=complete_name)
@@ -66,7 +67,7 @@ def add(
     from comity._contracts.kernel.identifiers import parse_participant_id
     from comity._ledger.tlog.policy import is_trust_file
 
-    folder = ContextFolder()
+    folder = user_contexts()
     names = folder.names()
     if name in names and not replace:
         stop(f"the context {name} exists: choose another name, or add --replace", EXIT_USAGE)
@@ -96,7 +97,7 @@ def add(
 @_name
 def use(name: str) -> None:
     """Make a context the current one, in all your terminals."""
-    folder = ContextFolder()
+    folder = user_contexts()
     folder.use(name)
     click.echo(f"the current context is {name} ({folder.load(name).participant or 'no participant'})")
     _warn_of_variables(name)
@@ -113,7 +114,7 @@ def _warn_of_variables(name: str) -> None:
 @click.option("--json", "as_json", is_flag=True, help="Print the contexts as JSON.")
 def list_(as_json: bool) -> None:
     """List the contexts, and mark the one in use."""
-    folder = ContextFolder()
+    folder = user_contexts()
     selected, found = folder.selected(), [folder.load(name) for name in folder.names()]
     if as_json:
         settings = {each.name: each.settings() for each in found}
@@ -130,7 +131,7 @@ def list_(as_json: bool) -> None:
 @click.option("--field", type=click.Choice(["gateway", "as", "key", "policy"]), help="Print only this, for scripts.")
 def show(name: str | None, field: str | None) -> None:
     """Show a context, by default the one in use."""
-    folder = ContextFolder()
+    folder = user_contexts()
     name = name or folder.selected()
     if not name:
         stop("no context is in use: `comity context list` shows those that you have", EXIT_FAILED)
@@ -150,5 +151,5 @@ def show(name: str | None, field: str | None) -> None:
 @_name
 def remove(name: str) -> None:
     """Delete a context. Its key and trust file stay."""
-    ContextFolder().remove(name)
+    user_contexts().remove(name)
     click.echo(f"{name}: removed")

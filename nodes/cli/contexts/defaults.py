@@ -11,8 +11,9 @@ from typing import Any
 
 import click
 
+from comity._nodes.cli.contexts.folder import user_contexts
 from comity._nodes.cli.contexts.names import NAMED, USED, VARIABLES
-from comity._nodes.config.contexts import Context, ContextFolder
+from comity._nodes.config.contexts import Context
 
 _GATEWAY, _POLICY = ("--gateway",), ("--policy",)
 _ONLINE = ("--gateway", "--as", "--key")
@@ -86,7 +87,7 @@ def resolve(
     connects = NAMED in ctx.meta or any(flag in _ONLINE for flag in missing)
     if not connects and not (missing and needs_policy):
         return found
-    folder = ContextFolder()
+    folder = user_contexts()
     name = ctx.meta.get(NAMED) or folder.selected()
     context = folder.load(name) if name else Context()
     if NAMED in ctx.meta and context.participant not in ("", found.get("--as", context.participant)):

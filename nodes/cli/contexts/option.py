@@ -12,9 +12,9 @@ _EXCLUDED = ("context add", "network part", "envelope open", "backup archive")
 
 
 def complete_name(_context: click.Context, _parameter: click.Parameter, typed: str) -> list[str]:
-    from comity._nodes.config.contexts import ContextFolder
+    from comity._nodes.cli.contexts.folder import user_contexts
 
-    return [each for each in ContextFolder().names() if each.startswith(typed)]
+    return [each for each in user_contexts().names() if each.startswith(typed)]
 
 
 class ContextOption(click.Option):

@@ -18,11 +18,12 @@ from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
 from comity._ledger.paths import is_file
 from comity._nodes.cli.contexts.defaults import from_environment, resolve
+from comity._nodes.cli.contexts.folder import user_contexts
 from comity._nodes.cli.contexts.names import NAMED, VARIABLES
 from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.ledger import held_ledger, hold_ledger
 from comity._nodes.cli.offline import stop
-from comity._nodes.config.contexts import FOLDER_VARIABLE, NAME_VARIABLE, ContextFolder, is_saved
+from comity._nodes.config.contexts import FOLDER_VARIABLE, NAME_VARIABLE, is_saved
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 # The command's argument for each key of the file.
@@ -59,7 +60,7 @@ def _with_context(stored: dict[str, str], given: Mapping[str, Any]) -> dict[str,
     """Apply the environment and the context. A saved gateway yields only to a context that is chosen explicitly."""
     ctx = click.get_current_context()
     is_chosen = NAMED in ctx.meta or (
-        os.environ.keys() & {NAME_VARIABLE, FOLDER_VARIABLE} and ContextFolder().selected()
+        os.environ.keys() & {NAME_VARIABLE, FOLDER_VARIABLE} and user_contexts().selected()
     )
     if "gateway" in stored and not is_chosen:
         found = from_environment(VARIABLES)

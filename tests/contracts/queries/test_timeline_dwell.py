@@ -7,6 +7,7 @@ from comity._contracts.queries.dwell import DwellLogReader, figures
 from comity._contracts.queries.timeline_dwell import read_executing
 from comity._ledger.audit.run import audit_archive
 from comity._nodes.archives.report.collector import ReportCollector
+from comity._nodes.cli.offline import TERMINAL
 from comity._nodes.validator.indexes.log_index import AT, PREFIX, LogIndex
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import CN, FAR, T1
@@ -89,6 +90,6 @@ def test_an_audit_report_counts_each_interval_of_the_executed_archive_once(tmp_p
     collector = ReportCollector(None)
     statistics = collector.statistics
     report = audit_archive(tmp_path / "archive", POLICY, ObservedReplay(collector), observe=statistics.observe)
-    collector.finish(tmp_path / "archive", report)
+    collector.finish(tmp_path / "archive", report, TERMINAL)
     assert Counter(collector.figures.measured) == Counter(measured(post))
     assert [statistics.all_times(name).count for name in ("border", "waiver", "border_not_waived")] == [5, 1, 4]

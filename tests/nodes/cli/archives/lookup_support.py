@@ -7,7 +7,7 @@ from typing import Any
 from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
-from comity._nodes.cli.archives import archive_lookup
+from comity._nodes.archives import lookup as archive_lookup
 from comity._nodes.validator.indexes.log_index import LogIndex
 from tests.support.harnesses.signed_chain import SignedChain
 from tests.support.ledger.corridor import ORIGIN

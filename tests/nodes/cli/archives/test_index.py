@@ -24,10 +24,11 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.note import NoteSigner
+from comity._nodes.archives import index as _index
 from comity._nodes.archives.index import IndexedArchive, index_path
 from comity._nodes.archives.last_read import last_read_path, load_last_read
 from comity._nodes.archives.lookup import open_archive
-from comity._nodes.cli.archives import index as _index
+from comity._nodes.cli.offline import TERMINAL
 from tests.nodes.cli.archives.lookup_support import LookupPool
 from tests.support.commands import run_command
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day, use_released_contracts
@@ -94,11 +95,11 @@ def test_an_index_that_grows_block_by_block_has_the_figures_and_certificates_of_
     book = crossed() if escort == 1 else eventful_day(escort)[0].book
     for height in (*range(1, book.chain.height, 3), book.chain.height):
         size = export_at(book, folder / "archive", height)
-        with closing(IndexedArchive(folder / "archive", folder / "a.policy", None)) as archive:
+        with closing(IndexedArchive(folder / "archive", folder / "a.policy", TERMINAL)) as archive:
             if height % 33 == 1 or size == book.size:
                 archive.ask(partial(compare_with_execution, book=book, size=size))
     mrns = [key.partition("/")[2] for key, _ in book.chain.state.items() if key.startswith("escort/")]
-    with open_archive(folder / "archive", folder / "a.policy") as lookup:
+    with open_archive(folder / "archive", folder / "a.policy", TERMINAL) as lookup:
         assert [lookup.certificate(mrn) for mrn in mrns] == [
             certificate_of_archive(folder / "archive", POLICY, mrn) for mrn in mrns
         ]

@@ -7,6 +7,7 @@ from dataclasses import astuple, replace
 
 import pytest
 
+from comity._api.runtime.failures import UnavailableError
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger import cbor
 from comity._ledger.audit.chunks import CheckedBundle, pack_chunk, unpack_chunk
@@ -92,7 +93,7 @@ def test_other_readers_decide_by_the_type_of_the_error():
     with pytest.raises(Malformed) as caught:
         parse_entry(cbor.encode({"type": LATER}))
     caught.value.args = ("other words",)
-    with pytest.raises(SystemExit, match="3"), later_format_errors():
+    with pytest.raises(UnavailableError, match="Not verified"), later_format_errors():
         raise pickle.loads(pickle.dumps(caught.value))
     with pytest.raises(Malformed), later_format_errors():
         raise Malformed("unknown_entry", UNKNOWN_KIND)

@@ -14,6 +14,7 @@ from comity._ledger.errors import Malformed, Untrue
 from comity._ledger.state.statestream import state_chunks
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._nodes.archives.states import add_due_state
+from comity._nodes.cli.offline import TERMINAL
 from tests.nodes.cli.archives.quarter_support import ARCHIVE, audit, state
 from tests.nodes.cli.archives.quarter_support import in_a_copy as in_a_copy
 from tests.nodes.cli.archives.quarter_support import quarter as quarter
@@ -96,7 +97,7 @@ def test_a_backup_warns_of_a_state_that_is_damaged_or_has_lost_its_base(quarter,
     path = KeptStates(Path("archive.states")).path(quarter.ends[0])
     path.unlink() if is_missing else edit(path, flip(500))
     monkeypatch.setattr("secrets.choice", min)
-    add_due_state(Path("archive"), POLICY)
+    add_due_state(Path("archive"), POLICY, TERMINAL.tell)
     assert path.name in capsys.readouterr().err
 
 
@@ -119,17 +120,17 @@ def test_usage_errors_say_what_is_expected(options, message):
 
 def test_a_backup_adds_one_month_at_a_time_and_then_reads_almost_nothing(quarter, capsys):
     kept, archive = KeptStates(Path("archive.states")), Path("archive")
-    add_due_state(archive, POLICY)
+    add_due_state(archive, POLICY, TERMINAL.tell)
     assert not kept.folder.exists()
     for count in (1, 2):
-        add_due_state(archive, POLICY, create=count == 1)
+        add_due_state(archive, POLICY, TERMINAL.tell, create=count == 1)
         assert kept.sizes() == quarter.ends[:count]
     with counted_reads(archive) as counted:
-        add_due_state(archive, POLICY)
+        add_due_state(archive, POLICY, TERMINAL.tell)
     assert counted["opened"] <= 3
     kept.path(quarter.ends[1]).unlink()
     edit(kept.path(quarter.ends[0]), flip(500))
-    add_due_state(archive, POLICY)
+    add_due_state(archive, POLICY, TERMINAL.tell)
     assert "warning: archive is up to date, but its monthly state was not saved" in capsys.readouterr().err
 
 

@@ -15,6 +15,7 @@ from comity._ledger.audit.processes import ProcessRunner
 from comity._ledger.state.statemap import root_of_sorted_leaves
 from comity._nodes.archives.state_download import fetch_states
 from comity._nodes.archives.states import add_due_state
+from comity._nodes.cli.offline import TERMINAL
 from comity._nodes.cli.servers.backup import _record_success
 from tests.nodes.cli.archives.mirror_support import FakeMirrorGateway, answering
 from tests.nodes.cli.archives.quarter_support import ARCHIVE, audit, state
@@ -65,14 +66,14 @@ def fetch(page=None):
         return page or (BACKUP / name).read_bytes()[int(offset) :][:PAGE_BYTES]
 
     client = SimpleNamespace(_run=lambda answer: answer, _driver=SimpleNamespace(octets=octets))
-    fetch_states(client, Path("archive"), POLICY, lambda *_: None)
+    fetch_states(client, Path("archive"), POLICY, TERMINAL.tell, lambda *_: None)
     return asked
 
 
 def test_an_audit_finds_the_states_that_a_mirror_made(quarter, begins):
     serial = audit("--json").stdout
     for _ in range(2):
-        add_due_state(Path("archive"), POLICY, create=True)
+        add_due_state(Path("archive"), POLICY, TERMINAL.tell, create=True)
     result = audit("--json")
     assert begins == [0, quarter.ends[0]]
     assert result.stdout == serial
@@ -106,12 +107,12 @@ def test_a_mirror_adds_the_segments_of_months_that_have_only_their_whole_state()
         if path.suffix != ".increment":
             path.unlink()
     for _ in range(2):
-        add_due_state(Path("archive"), POLICY)
+        add_due_state(Path("archive"), POLICY, TERMINAL.tell)
     assert contents(STATES) == complete
 
 
 def test_a_mirror_that_runs_once_makes_every_month(quarter, begins):
-    add_due_state(Path("archive"), POLICY, create=True, all_months=True)
+    add_due_state(Path("archive"), POLICY, TERMINAL.tell, create=True, all_months=True)
     audit()
     assert begins == [0, quarter.ends[0]]
 
@@ -146,7 +147,7 @@ def test_a_mirror_makes_a_missing_segment_again():
     complete = contents(STATES)
     next(STATES.glob("*.state")).unlink()
     for _ in range(2):
-        add_due_state(Path("archive"), POLICY)
+        add_due_state(Path("archive"), POLICY, TERMINAL.tell)
     assert contents(STATES) == complete
 
 
