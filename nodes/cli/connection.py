@@ -29,7 +29,7 @@ from comity._nodes.cli.ledger import (
     signing_ledger,
 )
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.payload_files import field_location
+from comity._api.runtime.payload_files import field_location
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

@@ -29,8 +29,10 @@ from comity._ledger.tlog.checkpoint import log_verifier
 from comity._ledger.tlog.note import format_vkey, parse_vkey
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.payload_files import is_cbor
+from comity._api.runtime.payload_files import is_cbor
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._api.runtime.output_files import write_all_or_none, write_new
+from comity._api.documents.key_files import read_public_key
 
 _ALGORITHMS = {"eddsa": EDDSA, "es256": ES256}
 _TRIALS = 5
@@ -83,46 +85,10 @@ def private_key(place: KeyLocation) -> PrivateKey:
         stop(str(error), EXIT_USAGE)
 
 
-def read_public_key(path: Path) -> PublicKey:
-    """Read a .pub file, or a public key as text, as in a list to enrol. Exit with an error if the file is invalid."""
-    if str(path).startswith(SCHEME):
-        stop(
-            "expected a .pub file, not the URI of a key in a token: `comity keys show URI --out key.pub` writes one",
-            EXIT_USAGE,
-        )
-    from comity._api.documents.formats.enrolment_list import parse_public_key
-
-    data = read_small_file(path)
-    try:
-        return PublicKey.from_canonical_cose_key(data) if is_cbor(data) else parse_public_key(decode_text(data))
-    except (LedgerError, ValueError) as error:
-        stop(f"{path}: {error}; expected the .pub file that `comity keys new` wrote, or a PEM public key", EXIT_USAGE)
 
 
-def write_new(path: Path, data: bytes, mode: int = 0o644) -> None:
-    """Create a file atomically. Exit with an error, leaving nothing behind, if it exists or cannot be written."""
-    try:
-        write_new_file(path, data, mode)
-    except FileExistsError:
-        stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
-    except OSError as error:
-        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
-def write_all_or_none(*files: tuple[Path, bytes, int]) -> None:
-    """Create several files, each given as (path, data, mode): all of them or none. Exits like `write_new`."""
-    for path, _, _ in files:
-        if exists(path, follow_symlinks=False):
-            stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
-    written: list[Path] = []
-    try:
-        for path, data, mode in files:
-            write_new(path, data, mode)
-            written.append(path)
-    except BaseException:  # remove the partial set, even after an interrupt
-        for path in written:
-            path.unlink(missing_ok=True)
-        raise
 
 
 def token_option[F: Callable[..., Any]](command: F) -> F:

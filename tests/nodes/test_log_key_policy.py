@@ -7,7 +7,7 @@ import pytest
 from comity._ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity._ledger.tlog.policy import format_policy, parse_policy
 from comity._ledger.tlog.trust import TrustFile
-from comity._nodes.cli.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
+from comity._nodes.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
 from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.ledger.agreed_cosigners import DEMANDED
 from tests.support.ledger.policies import policy_text

@@ -26,7 +26,7 @@ from comity._nodes.cli.archives.figure_options import index_options
 from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
-from comity._nodes.cli.keys import write_new
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import TERMINAL, stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_csv, reliance_lines
 from comity._nodes.cli.subjects import is_in_final_state

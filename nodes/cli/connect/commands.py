@@ -24,7 +24,8 @@ from comity._ledger.paths import exists
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key, write_new
+from comity._nodes.cli.keys import private_key
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.cli.stores import check_store, claim_store
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -230,7 +231,7 @@ def check(file: Path, as_json: bool) -> None:
     Sends and takes no message. Exit status: 0 it can run, 1 a check failed, 2 FILE is invalid, 3 the gateway, a
     receiver or a broker cannot be reached.
     """
-    from comity._nodes.cli.connect.check import check_connector
+    from comity._nodes.setup.doctor.connector import check_connector
 
     config = _load_config(file)
     check_store(config.path, config.data)

@@ -12,7 +12,7 @@ from comity._api.documents.formats.exporting import export_draft
 from comity._api.documents.formats.interface import WriteOptions
 from comity._api.runtime.failures import UnavailableError, UsageError
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
-from comity._nodes.cli.keys import write_new
+from comity._api.runtime.output_files import write_new
 
 if TYPE_CHECKING:
     pass

@@ -26,7 +26,7 @@ from comity._ledger.paths import is_dir
 from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
-from comity._nodes.cli.keys import write_new
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import DAY, TERMINAL, canonical_identifier, genesis_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 

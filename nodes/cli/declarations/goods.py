@@ -15,9 +15,9 @@ from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import write_all_or_none
+from comity._api.runtime.output_files import write_all_or_none
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.payload_files import payload_of_file
+from comity._api.runtime.payload_files import payload_of_file
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 FILE = click.Path(path_type=Path, dir_okay=False)

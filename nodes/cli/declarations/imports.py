@@ -42,7 +42,8 @@ from comity._nodes.cli.declarations import import_network, import_settings
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.import_report import show
 from comity._nodes.cli.files.envelope import keys_to_seal_to
-from comity._nodes.cli.keys import KEY, private_key, write_all_or_none
+from comity._nodes.cli.keys import KEY, private_key
+from comity._api.runtime.output_files import write_all_or_none
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE

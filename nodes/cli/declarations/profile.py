@@ -13,7 +13,7 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.exports import ExportSource, declaration_content
-from comity._nodes.cli.keys import write_new
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 

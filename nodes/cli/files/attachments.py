@@ -21,7 +21,7 @@ from comity._ledger.paths import exists
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import connect, gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import write_all_or_none, write_new
+from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._nodes.cli.offline import likely_time_unit, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 

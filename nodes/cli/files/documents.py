@@ -26,7 +26,8 @@ from comity._nodes.cli.connection import (
 )
 from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key, write_new
+from comity._nodes.cli.keys import private_key
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.units import Duration

@@ -64,7 +64,7 @@ def fetch(
     cannot be reached.
     """
     from comity._contracts.kernel.identifiers import parse_mrn
-    from comity._nodes.cli.keys import write_new
+    from comity._api.runtime.output_files import write_new
     from comity._nodes.cli.subjects import is_plate, mrn_of
 
     movement = None if is_plate(mrn) else canonical_identifier(parse_mrn, mrn, "MRN")
@@ -198,7 +198,7 @@ def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
     import segno
 
     from comity._contracts.proofs.pass_code import MAX_CODE_CHARS, encode_pass_code
-    from comity._nodes.cli.keys import write_new
+    from comity._api.runtime.output_files import write_new
 
     text = encode_pass_code(data)
     if len(text) > MAX_CODE_CHARS:

@@ -17,7 +17,7 @@ from comity._ledger.paths import exists, is_dir, matching
 from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import write_new
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command

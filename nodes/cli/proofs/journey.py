@@ -11,7 +11,7 @@ from comity._contracts.proofs.journey.legs import HOLDS, by_ledger, check_leg
 from comity._contracts.proofs.journey.links import in_order_of_travel
 from comity._ledger.errors import LedgerError
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import write_new
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.proofs import printing
 from comity._nodes.cli.proofs.verify import report

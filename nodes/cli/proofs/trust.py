@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from comity._ledger.archive.trust import TrustSource, TrustUpdate
     from comity._ledger.tlog.trust import TrustFile
 
-RETRY_PAUSE_S = 0.5
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
 
@@ -113,6 +112,7 @@ def update(
     status: 0 up to date; 1 the source is older than FILE or --max-age, is of another network, or shows a forged, forked
     or incomplete history; 2 usage error; 3 the source is not available.
     """
+    from comity._api.client.trust_update import _RecordedSource, _age_text, _is_url, _save_evidence, _write_update, open_source, read_trust_file, reading, update_with_retries
     before = read_trust_file(file)
     with reading(location):
         source = _RecordedSource(open_source(location))
@@ -162,61 +162,12 @@ def update(
         )
 
 
-def _write_update(file: Path, out: Path | None, before: TrustFile, after: TrustFile) -> None:
-    try:
-        if out is not None:
-            write_new_file(out, after.encode())
-        elif after != before:
-            # Another update may have finished meanwhile; writing an older result would roll it back.
-            if file.read_bytes() != before.encode():
-                stop(f"{file}: was changed during the update: run the command again", EXIT_UNAVAILABLE)
-            replace_file(file, after.encode())
-    except FileExistsError:
-        stop(f"{out}: exists already; nothing is overwritten", EXIT_USAGE)
-    except OSError as error:
-        stop(f"{out or file}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
-def _age_text(age_s: int) -> str:
-    for unit, length_s in (("days", 86_400), ("hours", 3600), ("minutes", 60)):
-        if age_s >= 2 * length_s:
-            return f"{age_s // length_s} {unit}"
-    return f"{age_s} s"
 
 
-class _RecordedSource:
-    """A source that keeps what it last showed: asked again, a dishonest one could show something else."""
-
-    def __init__(self, source: TrustSource) -> None:
-        self._source = source
-        self.shown: dict[str, bytes] = {}
-
-    def checkpoint(self) -> bytes:
-        self.shown["checkpoint"] = self._source.checkpoint()
-        return self.shown["checkpoint"]
-
-    def trust_file(self) -> bytes:
-        self.shown["offered.trust"] = self._source.trust_file()
-        return self.shown["offered.trust"]
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._source, name)
 
 
-def _save_evidence(beside: Path, held: TrustFile, source: _RecordedSource) -> str:
-    """Save both trust files and the source's checkpoint, and return what to do with them."""
-    files = {"held.trust": held.encode(), **source.shown}
-    # Named by the two files, so that a daily job does not save the same evidence again.
-    name = sha256(files["held.trust"] + files["offered.trust"]).hexdigest()[:12]
-    folder = beside.with_name(f"{beside.name}.evidence-{name}")
-    try:
-        folder.mkdir(exist_ok=True)
-        for name, data in files.items():
-            replace_file(folder / name, data)
-    except OSError as error:
-        return f"the evidence could not be saved in {folder}: {error.strerror or error}. Use --out in another folder"
-    check = command("trust", "compare", folder / "held.trust", folder / "offered.trust")
-    return f"send the evidence in {folder} to your authority; anybody can check it with: {check}"
 
 
 @trust.command("compare")
@@ -229,6 +180,7 @@ def compare(held: Path, offered: Path, as_json: bool) -> None:
     Use it on the evidence of a refused update. Exit status: 0 one file continues the other; 1 they contradict each
     other, or OFFERED rests on a key that HELD lists as replaced; 2 usage error.
     """
+    from comity._api.client.trust_update import read_trust_file
     from comity._ledger.tlog.trust.file import contradictions, history_signers
 
     first, second = read_trust_file(held), read_trust_file(offered)
@@ -259,6 +211,7 @@ def compare(held: Path, offered: Path, as_json: bool) -> None:
 @_JSON
 def show(file: Path, plain: bool, as_json: bool) -> None:
     """Verify every step of FILE, and show its network and its changes."""
+    from comity._api.client.trust_update import read_trust_file
     from comity._ledger.tlog.trust import TrustPolicy
 
     if plain and as_json:
@@ -286,67 +239,14 @@ def _further_fingerprint(found: TrustFile) -> str | None:
     return further_fingerprint(found) if found.history.about(FURTHER_COSIGNERS) else None
 
 
-def read_trust_file(path: Path) -> TrustFile:
-    """Return the verified trust file at a path, or end the command."""
-    from comity._ledger.tlog.trust import MAX_TRUST_BYTES, parse_trust_file
-
-    data = read_small_file(path, MAX_TRUST_BYTES)
-    try:
-        return parse_trust_file(data)
-    except LedgerError as error:
-        plain = data.startswith((b"log ", b"#")) and b"\nquorum " in data
-        advice = ". This is a plain policy file: make a trust file with comity trust create" if plain else ""
-        stop(f"{path}: {error}{advice}", EXIT_USAGE)
 
 
-def _is_url(location: str) -> bool:
-    return location.lower().startswith(("http://", "https://"))
 
 
-def open_source(location: str) -> TrustSource:
-    """Return the log of a gateway or an archive. Use it inside `reading`."""
-    from comity._api.client.static_archive import log_at
-    from comity._ledger.archive.proofs import ArchiveFolder
-
-    if _is_url(location):
-        return log_at(location)
-    if not is_dir(location):
-        stop(f"{location}: expected an archive's folder, or a URL that begins with https://", EXIT_UNAVAILABLE)
-    return ArchiveFolder(location)
 
 
-@contextmanager
-def reading(location: str) -> Iterator[None]:
-    """End the command with the right exit status if a source is unavailable, or shows something invalid."""
-    from comity._api.client.static_archive import ArchiveUnreachable
-    from comity._ledger.archive.proofs import NoTrustFile
-
-    try:
-        yield
-    except ArchiveUnreachable as error:
-        stop(str(error), EXIT_UNAVAILABLE)
-    except NoTrustFile as error:
-        stop(f"{location}: {error}", EXIT_UNAVAILABLE)
-    except (Malformed, Untrue) as error:
-        stop(f"{location}: {error}", EXIT_FAILED)
 
 
-def update_with_retries(
-    before: TrustFile, source: TrustSource, wait_s: float, *, accept_further: str = ""
-) -> TrustUpdate:
-    """Update from a source, and wait for one whose checkpoint or membership is ahead of its key history."""
-    from comity._ledger.archive.trust import update_trust
-
-    until_s = time.monotonic() + wait_s
-    while True:
-        try:
-            done = update_trust(before, source, accept_further=accept_further)
-            if not done.is_incomplete or time.monotonic() >= until_s:
-                return done
-        except Untrue as error:
-            if error.code != "steps_withheld" or time.monotonic() >= until_s:
-                raise
-        time.sleep(RETRY_PAUSE_S)
 
 
 def _events(found: TrustFile) -> list[str]:

@@ -50,13 +50,15 @@ from comity._nodes.cli.connection import (
 from comity._nodes.cli.corridor import corridor_change_lines, corridor_lines, corridor_option
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key, read_public_key, write_new
+from comity._nodes.cli.keys import private_key
+from comity._api.documents.key_files import read_public_key
+from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.ledger import held_ledger, ledger_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.registrar.document_proposals import define_document, require_documents
 from comity._nodes.cli.registrar.early_activation import refuse_early_activation, without_release_option
 from comity._nodes.cli.registrar.handover import announce_handover
-from comity._nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
+from comity._nodes.registrar.proposed_changes import membership_signature, proposed_changes
 from comity._nodes.cli.registrar.require_binding import require_binding
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.units import Duration
@@ -278,7 +280,7 @@ def _proposal_reference(record: dict[str, Any], statement: str | None) -> dict[s
 
 def _verify_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer: Path | None = None) -> None:
     """Exit with an error unless the proposal's record matches the statement that its proposer signed."""
-    from comity._nodes.cli.registrar.proposal_review import ProposalMismatch, check_proposal
+    from comity._nodes.registrar.proposal_review import ProposalMismatch, check_proposal
 
     try:
         check_proposal(client, proposal_id, record, None if signer is None else read_public_key(signer))
@@ -317,7 +319,7 @@ def approve_ahead(proposed: Path, key_path: KeyLocation, registrar: str, signed_
     `comity submit`, so the thief has no time to reject or withdraw the proposal. It needs no gateway. Exit status: 0
     success, 1 FILE is not a proposal signed by --signed-by, 2 usage error.
     """
-    from comity._nodes.cli.registrar.proposal_review import ProposalMismatch, read_proposed
+    from comity._nodes.registrar.proposal_review import ProposalMismatch, read_proposed
 
     key = private_key(key_path)
     try:
@@ -506,7 +508,7 @@ def policy(
     You need not trust the gateway: every change is verified from the genesis record on. A plain policy covers one
     period only; a trust file (comity trust) covers all. Exit status: 0 success, 1 verification failed.
     """
-    from comity._nodes.cli.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
+    from comity._nodes.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
 
     data = read_policy(known)
     with open_client(gateway, registrar, key_path) as client:

@@ -58,7 +58,8 @@ from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
 from comity._nodes.cli.offline import majority_option
-from comity._nodes.cli.registrar.handover import check_signers, handover_steps, pending_lines
+from comity._nodes.cli.registrar.handover import pending_lines
+from comity._nodes.registrar.handover import check_signers, handover_steps
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -67,51 +68,14 @@ if TYPE_CHECKING:
     from comity._ledger.tlog.entry import Genesis
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
-RETRY_PAUSE_S = 1.0
-# Temporary refusals, such as no leader or a new validator that is still catching up. The same change may succeed later.
-RETRYABLE_REFUSALS = (
-    *("no_leader", "not_leader", "leadership_transfer", "halted"),
-    *("not_caught_up", "term_not_open", "change_pending", "overloaded"),
-)
 
 
-def _stop(message: str, status: int) -> NoReturn:
-    click.echo(f"error: {message}", err=True)
-    raise SystemExit(status)
 
 
-def _genesis(path: Path) -> Genesis:
-    return _held(path).genesis
 
 
-def _held(path: Path) -> TrustFile:
-    """Return what a trust file or a genesis record knows, without a verifier's own terms."""
-    from comity._ledger.tlog.entry import Genesis
-
-    try:
-        data = read_small_file(path)
-        if is_trust_file(data):
-            return replace(trust_policy(data).trust, majority=False, further=False)
-        genesis = Genesis.decode(data)
-        return TrustFile(genesis, genesis.authorities[0].name)
-    except LedgerError as error:
-        _stop(f"{path}: is not a genesis record: {error}", EXIT_USAGE)
 
 
-def _change(path: Path) -> tuple[MembershipChange, Any, bytes]:
-    data = read_small_file(path)
-    try:
-        return *split_change(data), data
-    except Malformed as error:
-        _stop(f"{path}: {error}", EXIT_USAGE)
-
-
-def _member(path: Path) -> str:
-    """Read the line of a `member` file. Line endings are dropped: only the resulting change is signed."""
-    try:
-        return decode_text(read_small_file(path)).strip()
-    except UnparsableInput as error:
-        _stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def _fetch_membership(gateway: str) -> dict[str, Any]:
@@ -119,18 +83,6 @@ def _fetch_membership(gateway: str) -> dict[str, Any]:
         return client.membership()
 
 
-def _register(genesis: Genesis, gateway: str | None, changes: Path | None) -> tuple[MembershipRegister, list[bytes]]:
-    """Verify the signed changes from a gateway or a file. Return the current membership register and the changes."""
-    if (gateway is None) == (changes is None):
-        _stop("expected one of --gateway and --changes", EXIT_USAGE)
-    try:
-        if gateway is not None:
-            notes = [note.encode() for note in _fetch_membership(gateway)["changes"]]
-        else:
-            notes = signed_changes_of(read_small_file(changes)) if changes is not None else []
-        return verify_chain(genesis, notes)[-1], notes
-    except (Malformed, Untrue) as error:
-        _stop(f"{gateway or changes}: the membership changes are invalid: {error}", EXIT_FAILED)
 
 
 def _write(path: Path, data: bytes, *, replace: bool = False) -> None:
@@ -138,9 +90,9 @@ def _write(path: Path, data: bytes, *, replace: bool = False) -> None:
     try:
         replace_file(path, data) if replace else write_new_file(path, data)
     except FileExistsError:
-        _stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
+        stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
     except OSError as error:
-        _stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
 # An authority, the id of its registrar or deputy, and that signer's .pub file.
@@ -212,6 +164,7 @@ def propose(
     retire_keys: bool = False,
 ) -> None:
     """Write a change to the current membership, for both registrars to sign."""
+    from comity._nodes.registrar.membership import _genesis, _member, _recovery, _register, _with_handover, read_held_trust
     genesis = _genesis(genesis_path)
     register, _ = _register(genesis, gateway, changes)
     try:
@@ -223,15 +176,15 @@ def propose(
         for verb, signers in ((StepAction.TRUST, trust), (StepAction.DISTRUST, distrust)):
             steps += [Step(verb, name, signer=signer_key(who, read_small_file(path))) for name, who, path in signers]
         if retire_keys:
-            steps = _with_handover(steps, register, _held(genesis_path), gateway)
+            steps = _with_handover(steps, register, read_held_trust(genesis_path), gateway)
         if not steps:
             expected = "--add, --promote, --demote, --remove, --trust, --distrust or --retire-keys"
-            _stop(f"nothing to change: expected {expected}", EXIT_USAGE)
+            stop(f"nothing to change: expected {expected}", EXIT_USAGE)
         change = register.change(steps)
     except Malformed as error:
-        _stop(str(error), EXIT_USAGE)
+        stop(str(error), EXIT_USAGE)
     except Untrue as error:
-        _stop(str(error), EXIT_FAILED)
+        stop(str(error), EXIT_FAILED)
     _write(out, change.text().encode())
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
@@ -240,25 +193,8 @@ def propose(
     click.echo(f"written to {out}; each registrar now signs it: {command('membership', 'sign', out)}", err=True)
 
 
-def _with_handover(steps: list[Step], register: MembershipRegister, held: TrustFile, gateway: str | None) -> list[Step]:
-    """Add the steps that bring the membership's signing keys into line with the ledger."""
-    if gateway is None:
-        _stop("--retire-keys needs --gateway", EXIT_USAGE)
-    with open_client(gateway) as client:
-        found = handover_steps(client, held, register, steps)
-    if found == steps:
-        _stop("nothing to retire: the membership trusts no key that the ledger has retired so far", EXIT_FAILED)
-    return found
 
 
-def _recovery(register: MembershipRegister, authority: str, added: list[Step]) -> list[Step]:
-    """Return the steps that mark all members of the authority as lost and appoint the new validators."""
-    if authority not in register.authorities:
-        _stop(f"--lost {authority}: expected one of {', '.join(register.authorities)}", EXIT_USAGE)
-    if not added:
-        _stop(f"--lost {authority}: expected --add with the `member` file of each new validator", EXIT_USAGE)
-    gone = [member.name for member in register.members.values() if member.party == authority]
-    return [*(Step(StepAction.LOST, name) for name in gone), *map(appoint_step, added)]
 
 
 @membership.command("sign")
@@ -272,11 +208,12 @@ def sign(file: Path, genesis_path: Path, key_path: KeyLocation, gateway: str | N
 
     If earlier changes gave another registrar's key the right to sign, add --gateway or --changes.
     """
+    from comity._nodes.registrar.membership import _genesis, _register, read_change
     genesis = _genesis(genesis_path)
     register = MembershipRegister.of_genesis(genesis)
     if gateway is not None or changes is not None:
         register, _ = _register(genesis, gateway, changes)
-    change, _, data = _change(file)
+    change, _, data = read_change(file)
     try:
         if change.present == register.digest:
             register.after_new(change)
@@ -285,7 +222,7 @@ def sign(file: Path, genesis_path: Path, key_path: KeyLocation, gateway: str | N
     except (Malformed, Untrue) as error:
         is_first_membership = error.code == "not_a_registrar" and gateway is None and changes is None
         hint = ". If a membership change has trusted this key, add --gateway or --changes" * is_first_membership
-        _stop(f"{file}: {error}{hint}", EXIT_FAILED)
+        stop(f"{file}: {error}{hint}", EXIT_FAILED)
     _write(file, signed, replace=True)
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
@@ -319,9 +256,10 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
     Exit status: 0 you can submit it, 1 it is invalid or signatures are missing, 2 usage error, 3 a file or the gateway
     is unavailable.
     """
+    from comity._nodes.registrar.membership import _genesis, _register, read_change
     genesis = _genesis(genesis_path)
     register, _ = _register(genesis, gateway, changes)
-    change, lines, data = _change(file)
+    change, lines, data = read_change(file)
     problem, members = "", list[str]()
     signed: tuple[str, ...] = ()
     missing = tuple(authority.name for authority in genesis.authorities)
@@ -368,9 +306,10 @@ def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
 
     Exit status: 0 committed, 1 refused, 3 proposed but not yet committed, or the gateway cannot be reached.
     """
+    from comity._nodes.registrar.membership import RETRYABLE_REFUSALS, RETRY_PAUSE_S, read_change
     from comity._api.client import http
 
-    _, _, data = _change(file)
+    _, _, data = read_change(file)
     until_s = time.monotonic() + wait
     while True:
         refused = ""
@@ -411,6 +350,7 @@ def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
 @_JSON
 def show(genesis_path: Path, gateway: str | None, changes: Path | None, save: Path | None, as_json: bool) -> None:
     """Show the membership that follows from the signed changes, and its hash. You need not trust the gateway."""
+    from comity._nodes.registrar.membership import _genesis, _register
     register, notes = _register(_genesis(genesis_path), gateway, changes)
     if save is not None:
         _write(save, b"".join(notes), replace=True)
@@ -445,52 +385,14 @@ def status(gateway: str, as_json: bool) -> None:
         click.echo(line)
 
 
-_POLICY_COMMAND = "comity governance policy --policy OLD_POLICY"
 
 
-def _refuse_replaced_key(genesis: Genesis, gateway: str, authority: str) -> None:
-    """Exit if the authority's genesis log key has been replaced: a policy with it would fail every new proof."""
-    with open_client(gateway) as client:
-        keys = client.governance().get("keys", [])
-    first = {each.name: each.log_key.hex() for each in genesis.authorities}
-    for each in keys:
-        if (each["authority"], each["kind"]) != (authority, "log_key") or each["waiting"]:
-            continue
-        if each["value"] != first.get(authority):
-            _stop(
-                f"proposal {each['proposal']} has replaced the log key of {authority} that the genesis record names:"
-                f" write the policy with `{_POLICY_COMMAND}`, which verifies that both authorities approved the new "
-                "key",
-                EXIT_FAILED,
-            )
 
 
-def _key_history(first: TrustFile, gateway: str | None, changes: Path | None) -> TrustFile | None:
-    """Return the verified trust file of a gateway, or the one given as --changes; None if there is none."""
-    try:
-        if gateway is not None:
-            with open_client(gateway) as client:
-                return present_trust(client, first)
-        data = b"" if changes is None else read_small_file(changes)
-        return first.updated(parse_trust_file(data)) if is_trust_file(data) else None
-    except (Malformed, Untrue) as error:
-        _stop(f"{gateway or changes}: {error}", EXIT_FAILED)
 
 
-def _with_log_key(text: str, history: TrustFile) -> str:
-    """Return the policy with the authority's earlier log keys replaced by the current one."""
-    trusted, policy = TrustPolicy(history), parse_policy(text.encode())
-    if any(log.key == trusted.logs[0].key for log in policy.logs):
-        return text
-    earlier = {log.key for log in trusted.periods()[0].logs}
-    logs = (trusted.logs[0], *(log for log in policy.logs if log.key not in earlier))
-    return format_policy(replace(policy, logs=logs)).decode()
 
 
-def _authority_of(genesis: Genesis, policy: bytes) -> str | None:
-    """Return the authority whose genesis log key the policy names, or None if it names only later keys."""
-    named = {log.key.public_key for log in parse_policy(policy).logs}
-    return next((each.name for each in genesis.authorities if each.log_key in named), None)
 
 
 @membership.command("policy")
@@ -521,14 +423,16 @@ def policy(
 
     With --any-validator, a dishonest authority could make two histories verify.
     """
+    from comity._nodes.registrar.policy_files import _POLICY_COMMAND, _authority_of, _key_history, _refuse_replaced_key, _with_log_key
+    from comity._nodes.registrar.membership import _genesis, _register, read_held_trust
     from comity._ledger.tlog.policy_succession import succeeding_policies
     from comity._nodes.config import ConfigError
     from comity._nodes.validator.membership.member_policy import policy_of_members
 
     if (authority is None) == (known is None):
-        _stop("expected one of --authority and --policy", EXIT_USAGE)
+        stop("expected one of --authority and --policy", EXIT_USAGE)
     if known is not None and click.get_current_context().get_parameter_source("majority") != ParameterSource.DEFAULT:
-        _stop(
+        stop(
             "--majority and --any-validator need --authority: with --policy, the new file requires as many validators "
             "as the old one",
             EXIT_USAGE,
@@ -536,14 +440,14 @@ def policy(
     genesis = _genesis(genesis_path)
     register, notes = _register(genesis, gateway, changes)
     before = None if known is None else read_policy(known)
-    held = _held(genesis_path)
+    held = read_held_trust(genesis_path)
     if known is not None and before is not None and is_trust_file(before):
-        before, held = trust_policy(before).plain(), _held(known)
+        before, held = trust_policy(before).plain(), read_held_trust(known)
     history = _key_history(held, gateway, changes)
     if held.history_note and notes != list(held.changes):
         # Signatures of the registrars alone would get round the keys that the trust file lists as replaced.
         if history is None:
-            _stop(f"{gateway or changes}: has no key history with these changes: use a trust file", EXIT_FAILED)
+            stop(f"{gateway or changes}: has no key history with these changes: use a trust file", EXIT_FAILED)
         register, notes = history.registers[-1], list(history.changes)
     if before is not None:
         authority = _authority_of(genesis, before) if history is None else authority_of(history, before)
@@ -562,9 +466,9 @@ def policy(
         if history is not None and authority is not None:
             text = _with_log_key(text, replace(history, authority=authority))
     except ConfigError as error:
-        _stop(str(error), EXIT_USAGE)
+        stop(str(error), EXIT_USAGE)
     except LedgerError as error:
-        _stop(f"{known}: {error}", EXIT_FAILED)
+        stop(f"{known}: {error}", EXIT_FAILED)
     if out is None:
         click.echo(text, nl=False)
     else:

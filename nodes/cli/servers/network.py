@@ -400,7 +400,7 @@ def network_terms(
     One side runs this command, and sends FILE to the other.
     """
     from comity._ledger.errors import LedgerError
-    from comity._nodes.cli.keys import write_new
+    from comity._api.runtime.output_files import write_new
     from comity._nodes.config import ConfigError
     from comity._nodes.setup.provisioning.founding_documents import NetworkTerms, parse_terms
     from comity._nodes.setup.provisioning.rehearsal_network import contracts_of

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from comity._api.client.exchange import error_of
 from comity._api.connect.config import Routine, RoutineRule
 from comity._contracts.corridors.in_force import pilot_corridor
-from comity._nodes.cli.connect.check import _routes, _routine_names, _unnamed_yards
+from comity._nodes.setup.doctor.connector import _routes, _routine_names, _unnamed_yards
 
 
 def participant(name):

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity._nodes.cli.registrar.proposed_changes import _legal_basis_changes
+from comity._nodes.registrar.proposed_changes import _legal_basis_changes
 
 
 @pytest.mark.parametrize(

@@ -10,13 +10,14 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.json_text import JsonText, parse_json_text
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_USAGE
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 
 def payload_of_file(path: Path) -> dict[str | int, cbor.Value]:
     """Read a payload map from a CBOR or JSON file, where {"hex": "00ff"} stands for bytes."""
     value = json_payload(path)
     if not isinstance(value, dict):
-        stop(f"{path}: expected a map, got {type(value).__name__}", EXIT_USAGE)
+        raise UsageError(f"{path}: expected a map, got {type(value).__name__}")
     return value
 
 
@@ -26,7 +27,7 @@ def json_payload(path: Path) -> Any:
     try:
         return cbor.decode(data) if is_cbor(data) else payload_from_json(parse_json_text(data))
     except (LedgerError, ValueError) as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
+        raise UsageError(f"{path}: {error}") from error
 
 
 def is_cbor(data: bytes) -> bool:

@@ -14,21 +14,19 @@ from comity._ledger.algorithms import EDDSA
 from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.text import UnparsableInput, decode_pem, decode_text
 from comity._nodes.cli.corridor import warn_of_corridor
-from comity._nodes.cli.keys import read_public_key
+from comity._api.documents.key_files import read_public_key
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.payload_files import json_payload
+from comity._api.runtime.payload_files import json_payload
 from comity._nodes.exit_status import EXIT_USAGE
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 
 def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]:
     """Build the changes of a proposal from `asked`, the command's options by name."""
     if asked["ca"] and not asked["overlap"]:
         # The ledger would accept this, and the two sides could then no longer connect to agree on a fix.
-        stop(
-            "--ca: expected --overlap with it, such as 2592000 for 30 days: certificates of the old CA must "
-            "stay valid until every machine has one from the new CA",
-            EXIT_USAGE,
-        )
+        raise UsageError("--ca: expected --overlap with it, such as 2592000 for 30 days: certificates of the old CA must "
+            "stay valid until every machine has one from the new CA")
     changes = _parameter_changes(client, asked["parameters"]) + _contract_changes(
         client, asked["contracts"], asked["release"]
     )
@@ -37,7 +35,7 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
         changes.append(_corridor_change(client, asked["corridor"].text()))
     registrars, replaced = _values(asked["registrar_key"]), _values(asked["replaces"])
     if len(replaced) > len(registrars):
-        stop("--replaces: expected one for each --registrar-key", EXIT_USAGE)
+        raise UsageError("--replaces: expected one for each --registrar-key")
     changes += (_registrar_change(text, old, asked["overlap"]) for text, old in zip_longest(registrars, replaced))
     changes += _authority_changes(client, _values(asked["log_key"]), _values(asked["ca"]), asked["overlap"])
     changes += _legal_basis_changes(client, asked["bases"])
@@ -48,12 +46,12 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
     if asked["changes"] is not None:
         more = json_payload(asked["changes"])
         if not isinstance(more, list):
-            stop(f"{asked['changes']}: expected an array of changes, got {type(more).__name__}", EXIT_USAGE)
+            raise UsageError(f"{asked['changes']}: expected an array of changes, got {type(more).__name__}")
         changes += more
     if not changes:
-        stop("nothing to change: expected --parameter, --contract, --registrar-key or another change", EXIT_USAGE)
+        raise UsageError("nothing to change: expected --parameter, --contract, --registrar-key or another change")
     if asked["overlap"] and not any(asked[name] for name in ("registrar_key", "log_key", "ca")):
-        stop("--overlap: expected --registrar-key, --log-key or --ca with it", EXIT_USAGE)
+        raise UsageError("--overlap: expected --registrar-key, --log-key or --ca with it")
     return changes
 
 
@@ -65,7 +63,7 @@ def _values(given: str | tuple[str, ...] | None) -> tuple[str, ...]:
 def _pair(text: str, option: str) -> tuple[str, str]:
     name, equals, value = text.partition("=")
     if not equals or not name or not value:
-        stop(f"--{option}: expected NAME=VALUE, got {text!r}", EXIT_USAGE)
+        raise UsageError(f"--{option}: expected NAME=VALUE, got {text!r}")
     return name, value
 
 
@@ -77,13 +75,13 @@ def _parameter_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, An
     for text in asked:
         name, value = _pair(text, "parameter")
         if name not in present:
-            stop(f"--parameter: expected one of {', '.join(present)}, got {name}", EXIT_USAGE)
+            raise UsageError(f"--parameter: expected one of {', '.join(present)}, got {name}")
         to: int | str = value
         if isinstance(present[name], int):
             try:
                 to = int(value)
             except ValueError:
-                stop(f"--parameter {name}: expected an integer, got {value!r}", EXIT_USAGE)
+                raise UsageError(f"--parameter {name}: expected an integer, got {value!r}") from None
         changes.append({"parameter": {"name": name, "from": present[name], "to": to}})
     return changes
 
@@ -91,7 +89,7 @@ def _parameter_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, An
 def _corridor_change(client: Any, text: str) -> dict[str, Any]:
     versions = {each["name"]: each["version"] for each in client.governance()["contracts"]}
     if versions.get("governance", 0) < 5:
-        stop("--corridor needs version 5 of `governance`: first propose --contract governance=5", EXIT_USAGE)
+        raise UsageError("--corridor needs version 5 of `governance`: first propose --contract governance=5")
     present = next(each["value"] for each in client.parameters()["parameters"] if each["name"] == "corridor")
     return {"parameter": {"name": "corridor", "from": present, "to": text}}
 
@@ -105,12 +103,10 @@ def _contract_changes(client: Any, asked: tuple[str, ...], release: str | None) 
     for text in asked:
         name, version = _pair(text, "contract")
         if not version.isascii() or not version.isdigit():
-            stop(f"--contract {name}: expected a version, got {version!r}", EXIT_USAGE)
+            raise UsageError(f"--contract {name}: expected a version, got {version!r}")
         first = first_release(name, int(version)) if release is None else release
         if first is None:
-            stop(
-                f"--contract {text}: this program does not have it: expected --release, the first that does", EXIT_USAGE
-            )
+            raise UsageError(f"--contract {text}: this program does not have it: expected --release, the first that does")
         wanted.append((name, int(version), first))
     present = {each["name"]: each["version"] for each in client.governance()["contracts"]}
     return [
@@ -126,7 +122,7 @@ def _registrar_change(text: str, replaces: str | None, overlap_s: int) -> dict[s
     except ValueError:
         old = b""
     if len(old) != 32:
-        stop("--replaces: expected the thumbprint of the registrar's old key, 64 hex digits", EXIT_USAGE)
+        raise UsageError("--replaces: expected the thumbprint of the registrar's old key, 64 hex digits")
     key = read_public_key(Path(file))
     return {"registrar_key": {"authority": authority, "from": old, "key": key.cose_key, "overlap_s": overlap_s}}
 
@@ -144,7 +140,7 @@ def _authority_changes(
             if (each["authority"], each["kind"]) == (authority, kind) and not each["waiting"]
         ]
         if not present:
-            stop(f"--{kind.replace('_', '-')}: {authority} is not an authority of this network", EXIT_USAGE)
+            raise UsageError(f"--{kind.replace('_', '-')}: {authority} is not an authority of this network")
         to = _log_key(Path(file)) if kind == "log_key" else _ca_sha256(Path(file))
         old = bytes.fromhex(present[-1])
         changes.append({kind: {"authority": authority, "from": old, "to": to, "overlap_s": overlap_s}})
@@ -154,7 +150,7 @@ def _authority_changes(
 def _log_key(path: Path) -> bytes:
     key = read_public_key(path)
     if key.alg != EDDSA:
-        stop(f"{path}: a log key has to be Ed25519: make one with comity keys new --alg eddsa", EXIT_USAGE)
+        raise UsageError(f"{path}: a log key has to be Ed25519: make one with comity keys new --alg eddsa")
     return key.material
 
 
@@ -164,9 +160,9 @@ def _ca_sha256(path: Path) -> bytes:
     try:
         found = list(certificates_by_sha256(decode_pem(read_small_file(path))))
     except ValueError as error:
-        stop(f"{path}: is not a certificate: {error}", EXIT_USAGE)
+        raise UsageError(f"{path}: is not a certificate: {error}") from error
     if len(found) != 1:
-        stop(f"{path}: expected only the new CA certificate, got {len(found)}", EXIT_USAGE)
+        raise UsageError(f"{path}: expected only the new CA certificate, got {len(found)}")
     return found[0]
 
 
@@ -180,7 +176,7 @@ def _legal_basis_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, 
     for text in asked:
         parts = [part.strip() for part in text.split(";")]
         if len(parts) != 3 or not parts[0] or not parts[1]:
-            stop(f"--legal-basis: expected AGREEMENT;ARTICLE;DATE, got {text!r}", EXIT_USAGE)
+            raise UsageError(f"--legal-basis: expected AGREEMENT;ARTICLE;DATE, got {text!r}")
         agreement, article = parts[:2]
         if (agreement, article) not in present:
             agreement, article = canonical_text(agreement), canonical_text(article)
@@ -200,16 +196,13 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
     try:
         text = agreed_lines(decode_text(read_small_file(path)).encode())
     except (LedgerError, UnparsableInput) as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
+        raise UsageError(f"{path}: {error}") from error
     validators = {} if text is None else _validators_by_key(client.membership()["text"])
     for witness in () if text is None else parse_agreed(text).witnesses:
         if witness.key.public_key in validators:
             validator = validators[witness.key.public_key]
-            stop(
-                f"{path}: witness {witness.name}: {validator} cosigns every checkpoint with this key as a validator, "
-                "and one key counts once: leave the line out, or name another key",
-                EXIT_USAGE,
-            )
+            raise UsageError(f"{path}: witness {witness.name}: {validator} cosigns every checkpoint with this key as a validator, "
+                "and one key counts once: leave the line out, or name another key")
     present = client.governance().get("further_cosigners")
     change: dict[str, Any] = {} if present is None else {"from": fingerprint(present["text"])}
     return change if text is None else change | {"to": text}
@@ -231,7 +224,7 @@ def _membership_text(path: Path) -> str:
     try:
         change, _ = split_change(read_small_file(path))
     except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
+        raise UsageError(f"{path}: {error}") from error
     return change.text()
 
 
