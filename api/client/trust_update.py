@@ -1,32 +1,23 @@
-"""Brings a trust file up to date from a gateway or an archive, which need not be trusted. The light install is enough."""
+"""Updates a trust file from a gateway or an archive, which need not be trusted. The light install is enough."""
 
-import json
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from hashlib import sha256
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
-import click
-from comity._api.runtime.input_files import read_genesis, read_small_file
+from typing import Any, NamedTuple
+
+from comity._api.client.static_archive import ArchiveUnreachable, log_at
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
+from comity._api.runtime.input_files import read_small_file
+from comity._ledger.archive.proofs import ArchiveFolder, NoTrustFile
+from comity._ledger.archive.trust import TrustSource, TrustUpdate, update_trust
 from comity._ledger.atomic_files import replace_file, write_new_file
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.paths import is_dir
 from comity._ledger.time_format import time_text
-from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import majority_option, stop
-from comity._nodes.cli.units import Duration
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._ledger.tlog.trust import MAX_TRUST_BYTES, TrustFile, parse_trust_file
 from comity._nodes.shell_commands import command
-from comity._ledger.archive.trust import TrustSource, TrustUpdate
-from comity._ledger.tlog.trust import TrustFile
-from comity._ledger.tlog.trust import MAX_TRUST_BYTES, parse_trust_file
-from comity._api.client.static_archive import log_at
-from comity._ledger.archive.proofs import ArchiveFolder
-from comity._api.client.static_archive import ArchiveUnreachable
-from comity._ledger.archive.proofs import NoTrustFile
-from comity._ledger.archive.trust import update_trust
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 RETRY_PAUSE_S = 0.5
 
@@ -46,15 +37,11 @@ def _write_update(file: Path, out: Path | None, before: TrustFile, after: TrustF
         raise UnavailableError(f"{out or file}: {error.strerror or error}") from error
 
 
-
-
 def _age_text(age_s: int) -> str:
     for unit, length_s in (("days", 86_400), ("hours", 3600), ("minutes", 60)):
         if age_s >= 2 * length_s:
             return f"{age_s // length_s} {unit}"
     return f"{age_s} s"
-
-
 
 
 class _RecordedSource:
@@ -76,8 +63,6 @@ class _RecordedSource:
         return getattr(self._source, name)
 
 
-
-
 def _save_evidence(beside: Path, held: TrustFile, source: _RecordedSource) -> str:
     """Save both trust files and the source's checkpoint, and return what to do with them."""
     files = {"held.trust": held.encode(), **source.shown}
@@ -94,10 +79,8 @@ def _save_evidence(beside: Path, held: TrustFile, source: _RecordedSource) -> st
     return f"send the evidence in {folder} to your authority; anybody can check it with: {check}"
 
 
-
-
 def read_trust_file(path: Path) -> TrustFile:
-    """Return the verified trust file at a path, or end the command."""
+    """Return the verified trust file at a path. An invalid one is a usage error."""
     data = read_small_file(path, MAX_TRUST_BYTES)
     try:
         return parse_trust_file(data)
@@ -107,12 +90,8 @@ def read_trust_file(path: Path) -> TrustFile:
         raise UsageError(f"{path}: {error}{advice}") from error
 
 
-
-
 def _is_url(location: str) -> bool:
     return location.lower().startswith(("http://", "https://"))
-
-
 
 
 def open_source(location: str) -> TrustSource:
@@ -124,11 +103,9 @@ def open_source(location: str) -> TrustSource:
     return ArchiveFolder(location)
 
 
-
-
 @contextmanager
 def reading(location: str) -> Iterator[None]:
-    """End the command with the right exit status if a source is unavailable, or shows something invalid."""
+    """Raise the right ProcedureError if a source is unavailable, or shows something invalid."""
     try:
         yield
     except ArchiveUnreachable as error:
@@ -137,8 +114,6 @@ def reading(location: str) -> Iterator[None]:
         raise UnavailableError(f"{location}: {error}") from error
     except (Malformed, Untrue) as error:
         raise RefusedError(f"{location}: {error}") from error
-
-
 
 
 def update_with_retries(
@@ -157,3 +132,38 @@ def update_with_retries(
         time.sleep(RETRY_PAUSE_S)
 
 
+class FileUpdate(NamedTuple):
+    before: TrustFile
+    done: TrustUpdate
+    age_s: int  # of the source's checkpoint
+    cosigned: str  # its time and age, in words
+
+
+def update_file(
+    file: Path, location: str, out: Path | None, wait_s: int, max_age_s: int | None, accept_further: str
+) -> FileUpdate:
+    """Update a trust file in place, or into `out`. If the source contradicts it, save the evidence and raise."""
+    before = read_trust_file(file)
+    with reading(location):
+        source = _RecordedSource(open_source(location))
+        try:
+            done = update_with_retries(
+                before,
+                source,
+                wait_s if _is_url(location) else 0,
+                accept_further="".join(accept_further.lower().split()),
+            )
+        except Untrue as error:
+            if error.code == "steps_withheld" and before.majority:
+                older = "If the ledger's validators do not require a majority, create the file with --any-validator"
+                raise RefusedError(f"{location}: {error}. {older}") from error
+            if error.code not in ("trust_fork", "signer_replaced"):
+                raise
+            raise RefusedError(f"{location}: {error}\n{_save_evidence(out or file, before, source)}") from error
+    age_s = max(0, int(time.time()) - done.cosigned_at_s)
+    cosigned = f"cosigned {time_text(done.cosigned_at_s)}, {_age_text(age_s)} ago"
+    if max_age_s is not None and age_s > max_age_s:
+        expected = f"expected at most {max_age_s} seconds: use another source"
+        raise RefusedError(f"{location}: source_too_old: its newest checkpoint was {cosigned}; {expected}")
+    _write_update(file, out, before, done.trust)
+    return FileUpdate(before, done, age_s, cosigned)

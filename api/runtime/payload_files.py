@@ -4,13 +4,11 @@ from pathlib import Path
 from typing import Any
 
 from comity._api.protocol.payload_json import payload_from_json
+from comity._api.runtime.failures import UsageError
 from comity._api.runtime.input_files import read_small_file
 from comity._ledger import cbor
 from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.json_text import JsonText, parse_json_text
-from comity._nodes.cli.offline import stop
-from comity._nodes.exit_status import EXIT_USAGE
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 
 def payload_of_file(path: Path) -> dict[str | int, cbor.Value]:
@@ -22,7 +20,7 @@ def payload_of_file(path: Path) -> dict[str | int, cbor.Value]:
 
 
 def json_payload(path: Path) -> Any:
-    """Read any value from a CBOR or JSON file, where {"hex": "00ff"} stands for bytes. Exit if it is neither."""
+    """Read any value from a CBOR or JSON file, where {"hex": "00ff"} stands for bytes. Raises UsageError."""
     data = read_small_file(path)
     try:
         return cbor.decode(data) if is_cbor(data) else payload_from_json(parse_json_text(data))

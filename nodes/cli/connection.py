@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.client.error_kinds import is_proxy_error, unknown_ca_hint
+from comity._api.runtime.payload_files import field_location
 from comity._ledger import cbor
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
@@ -29,7 +30,6 @@ from comity._nodes.cli.ledger import (
     signing_ledger,
 )
 from comity._nodes.cli.offline import stop
-from comity._api.runtime.payload_files import field_location
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

@@ -15,24 +15,23 @@ from typing import Any
 
 import click
 
+from comity._api.documents.key_files import read_public_key
 from comity._api.runtime.input_files import read_pem, read_small_file
+from comity._api.runtime.output_files import write_all_or_none, write_new
+from comity._api.runtime.payload_files import is_cbor
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, name_of
-from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, write_new_file
+from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys import loader
 from comity._ledger.keys.loader import KeyLocation, parse_key_location
 from comity._ledger.keys.token import PinRefused, describe_token, make_token_key
 from comity._ledger.keys.token_uri import SCHEME, TokenUri
-from comity._ledger.parsing.text import decode_text
 from comity._ledger.paths import exists
 from comity._ledger.tlog.checkpoint import log_verifier
 from comity._ledger.tlog.note import format_vkey, parse_vkey
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import stop
-from comity._api.runtime.payload_files import is_cbor
-from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._api.runtime.output_files import write_all_or_none, write_new
-from comity._api.documents.key_files import read_public_key
+from comity._nodes.exit_status import EXIT_USAGE
 
 _ALGORITHMS = {"eddsa": EDDSA, "es256": ES256}
 _TRIALS = 5
@@ -83,12 +82,6 @@ def private_key(place: KeyLocation) -> PrivateKey:
         return read_pem(place, loader.parse_key_file) if isinstance(place, Path) else loader.private_key(place)
     except (LedgerError, PinRefused) as error:
         stop(str(error), EXIT_USAGE)
-
-
-
-
-
-
 
 
 def token_option[F: Callable[..., Any]](command: F) -> F:

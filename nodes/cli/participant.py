@@ -11,8 +11,11 @@ import click
 
 from comity._api.client.error_kinds import is_proxy_error
 from comity._api.client.planning import corridor_in_force
+from comity._api.documents.key_files import read_public_key
 from comity._api.protocol.conditions import OUTAGES, Condition
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.output_files import write_all_or_none, write_new
+from comity._api.runtime.payload_files import payload_of_file
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -39,11 +42,8 @@ from comity._nodes.cli.csv_encoding import encoding_option
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.enrol_request import requested_key
 from comity._nodes.cli.keys import private_key
-from comity._api.documents.key_files import read_public_key
-from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, stop
-from comity._api.runtime.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_all, send_one
 from comity._nodes.cli.units import TIME_MS, Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE

@@ -1,25 +1,17 @@
 """The second step of retiring a key: the membership change that distrusts it."""
 
 import time
-from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
-import click
-from comity._ledger.errors import Untrue
-from comity._nodes.shell_commands import command
-from comity._ledger.tlog.entry import Genesis
-from comity._ledger.tlog.membership import MembershipRegister, Step
-from comity._ledger.tlog.trust import TrustFile
-from comity._ledger.algorithms import EDDSA, PublicKey
-from comity._ledger.tlog.membership import StepAction, parse_step
-from comity._ledger.tlog.signed_changes import split_change
-from comity._ledger.tlog.trust import parse_trust_file
-from comity._ledger.tlog.trust.signers import may_take_over, registrar_keys
-from comity._ledger.algorithms import EDDSA
-from comity._ledger.tlog.membership import Step, StepAction, parse_step
-from comity._ledger.tlog.signed_changes import signer_key
-from comity._ledger.tlog.trust.signers import registrar_keys
+from typing import Any
+
 from comity._api.client.following import HISTORY_WAIT_S, RETRY_PAUSE_S
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
+from comity._ledger.algorithms import EDDSA, PublicKey
+from comity._ledger.errors import Untrue
+from comity._ledger.tlog.entry import Genesis
+from comity._ledger.tlog.membership import MembershipRegister, Step, StepAction, parse_step
+from comity._ledger.tlog.signed_changes import signer_key, split_change
+from comity._ledger.tlog.trust import TrustFile, parse_trust_file
+from comity._ledger.tlog.trust.signers import may_take_over, registrar_keys
+from comity._nodes.shell_commands import command
 
 # A validator compares the keys with the ledger once a second.
 _NOTICE_S = 3.0
@@ -51,8 +43,6 @@ def check_signers(client: Any, genesis: Genesis, register: MembershipRegister, n
         raise Untrue(
             "signer_retired", f"the key of {signer.name} is retired: sign with a valid key, or first run {handover}"
         )
-
-
 
 
 def handover_steps(client: Any, held: TrustFile, register: MembershipRegister, given: list[Step]) -> list[Step]:
@@ -88,8 +78,6 @@ def handover_steps(client: Any, held: TrustFile, register: MembershipRegister, g
     return steps
 
 
-
-
 def _settled_membership(client: Any) -> dict[str, Any]:
     """Return the gateway's membership, after a short wait for it to notice and sign a key that was just retired."""
     started_s = time.monotonic()
@@ -99,5 +87,3 @@ def _settled_membership(client: Any) -> dict[str, Any]:
         if time.monotonic() - started_s >= wait_s:
             return shown
         time.sleep(RETRY_PAUSE_S)
-
-

@@ -28,7 +28,6 @@ from comity._nodes.validator.membership.member_policy import (
     policy_of_members,
     requires_several_cosigners,
 )
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 PROOF_WAIT_S = 10.0
 

@@ -15,7 +15,6 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import LedgerError
 from comity._ledger.statement import Statement, parse_statement, verify_statement
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 
 class ProposalMismatch(Exception):

@@ -8,30 +8,28 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
+from comity._api.documents.key_files import read_public_key
+from comity._api.runtime.failures import UsageError
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.payload_files import json_payload
 from comity._ledger import cbor
 from comity._ledger.algorithms import EDDSA
 from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.text import UnparsableInput, decode_pem, decode_text
-from comity._nodes.cli.corridor import warn_of_corridor
-from comity._api.documents.key_files import read_public_key
-from comity._nodes.cli.offline import stop
-from comity._api.runtime.payload_files import json_payload
-from comity._nodes.exit_status import EXIT_USAGE
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 
 def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]:
     """Build the changes of a proposal from `asked`, the command's options by name."""
     if asked["ca"] and not asked["overlap"]:
         # The ledger would accept this, and the two sides could then no longer connect to agree on a fix.
-        raise UsageError("--ca: expected --overlap with it, such as 2592000 for 30 days: certificates of the old CA must "
-            "stay valid until every machine has one from the new CA")
+        raise UsageError(
+            "--ca: expected --overlap with it, such as 2592000 for 30 days: certificates of the old CA must "
+            "stay valid until every machine has one from the new CA"
+        )
     changes = _parameter_changes(client, asked["parameters"]) + _contract_changes(
         client, asked["contracts"], asked["release"]
     )
     if asked.get("corridor") is not None:
-        warn_of_corridor(asked["corridor"])
         changes.append(_corridor_change(client, asked["corridor"].text()))
     registrars, replaced = _values(asked["registrar_key"]), _values(asked["replaces"])
     if len(replaced) > len(registrars):
@@ -106,7 +104,9 @@ def _contract_changes(client: Any, asked: tuple[str, ...], release: str | None) 
             raise UsageError(f"--contract {name}: expected a version, got {version!r}")
         first = first_release(name, int(version)) if release is None else release
         if first is None:
-            raise UsageError(f"--contract {text}: this program does not have it: expected --release, the first that does")
+            raise UsageError(
+                f"--contract {text}: this program does not have it: expected --release, the first that does"
+            )
         wanted.append((name, int(version), first))
     present = {each["name"]: each["version"] for each in client.governance()["contracts"]}
     return [
@@ -201,8 +201,10 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
     for witness in () if text is None else parse_agreed(text).witnesses:
         if witness.key.public_key in validators:
             validator = validators[witness.key.public_key]
-            raise UsageError(f"{path}: witness {witness.name}: {validator} cosigns every checkpoint with this key as a validator, "
-                "and one key counts once: leave the line out, or name another key")
+            raise UsageError(
+                f"{path}: witness {witness.name}: {validator} cosigns every checkpoint with this key as a validator, "
+                "and one key counts once: leave the line out, or name another key"
+            )
     present = client.governance().get("further_cosigners")
     change: dict[str, Any] = {} if present is None else {"from": fingerprint(present["text"])}
     return change if text is None else change | {"to": text}

@@ -16,8 +16,8 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.membership import MembershipRegister, Step
 from comity._ledger.tlog.signed_changes import sign_change
-from comity._nodes.cli.registrar.membership import RETRYABLE_REFUSALS
 from comity._nodes.config import load_validator_config
+from comity._nodes.registrar.membership import RETRYABLE_REFUSALS
 from comity._nodes.setup.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from tests.chaos.cluster import BASE_PORT, Cluster
 from tests.support.harnesses.validator_processes import ValidatorClient

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, cast
 import click
 
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._contracts.equipment.subjects import plain_subject
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -26,7 +27,6 @@ from comity._nodes.cli.archives.figure_options import index_options
 from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import TERMINAL, stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_csv, reliance_lines
 from comity._nodes.cli.subjects import is_in_final_state

@@ -17,6 +17,7 @@ import click
 
 from comity._api.client.error_kinds import is_retryable, unknown_ca_hint
 from comity._api.runtime.input_files import read_pem, read_policy
+from comity._api.runtime.output_files import write_new
 from comity._api.runtime.stop_signals import stop_signals
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
@@ -25,7 +26,6 @@ from comity._ledger.time_format import time_text
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.cli.stores import check_store, claim_store
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE

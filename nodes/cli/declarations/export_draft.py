@@ -11,8 +11,8 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.exporting import export_draft
 from comity._api.documents.formats.interface import WriteOptions
 from comity._api.runtime.failures import UnavailableError, UsageError
-from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._api.runtime.output_files import write_new
+from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 
 if TYPE_CHECKING:
     pass

@@ -17,6 +17,7 @@ import click
 from comity._api.client.following import checkpoint_for
 from comity._api.documents.formats.registry import formats
 from comity._api.runtime.input_files import read_pem, read_policy
+from comity._api.runtime.output_files import write_new
 from comity._api.runtime.trust_files import follow_membership
 from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
@@ -26,7 +27,6 @@ from comity._ledger.paths import is_dir
 from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import DAY, TERMINAL, canonical_identifier, genesis_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 

@@ -8,6 +8,8 @@ from typing import Any
 import click
 
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.output_files import write_all_or_none
+from comity._api.runtime.payload_files import payload_of_file
 from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
@@ -15,9 +17,7 @@ from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._api.runtime.output_files import write_all_or_none
 from comity._nodes.cli.offline import stop
-from comity._api.runtime.payload_files import payload_of_file
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 FILE = click.Path(path_type=Path, dir_okay=False)

@@ -7,13 +7,13 @@ from pathlib import Path
 import click
 
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._contracts.kernel.identifiers import parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.exports import ExportSource, declaration_content
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 

@@ -10,6 +10,7 @@ import click
 
 from comity._api.client.error_kinds import is_retryable
 from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, replace_file
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
@@ -21,7 +22,6 @@ from comity._ledger.paths import exists
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import connect, gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._nodes.cli.offline import likely_time_unit, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 

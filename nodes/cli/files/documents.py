@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.runtime.input_files import read_pem, read_policy, read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
@@ -27,7 +28,6 @@ from comity._nodes.cli.connection import (
 from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.units import Duration

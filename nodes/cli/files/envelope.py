@@ -12,6 +12,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.runtime.input_files import read_pem, read_policy, read_small_file
+from comity._api.runtime.output_files import write_all_or_none, write_new
+from comity._api.runtime.payload_files import payload_of_file
 from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
@@ -31,10 +33,8 @@ from comity._nodes.cli.connection import (
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
-from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import stop
-from comity._api.runtime.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command

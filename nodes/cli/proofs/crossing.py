@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import click
 
 from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._ledger.errors import LedgerError
@@ -19,7 +20,6 @@ from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.corridor import corridor_option
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.ledger import command_parameter
 from comity._nodes.cli.offline import canonical_identifier, progress_bar, stop
 from comity._nodes.cli.proofs import printing

@@ -63,8 +63,8 @@ def fetch(
     Exit status: 0 success, 1 no pass was issued (the reason is printed), 2 usage error, 3 an authority or the gateway
     cannot be reached.
     """
-    from comity._contracts.kernel.identifiers import parse_mrn
     from comity._api.runtime.output_files import write_new
+    from comity._contracts.kernel.identifiers import parse_mrn
     from comity._nodes.cli.subjects import is_plate, mrn_of
 
     movement = None if is_plate(mrn) else canonical_identifier(parse_mrn, mrn, "MRN")
@@ -197,8 +197,8 @@ def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
     """Write the pass as one QR code, in text that any scanner passes on. With JSON output, report on standard error."""
     import segno
 
-    from comity._contracts.proofs.pass_code import MAX_CODE_CHARS, encode_pass_code
     from comity._api.runtime.output_files import write_new
+    from comity._contracts.proofs.pass_code import MAX_CODE_CHARS, encode_pass_code
 
     text = encode_pass_code(data)
     if len(text) > MAX_CODE_CHARS:

@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists, is_dir, matching
 from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command

@@ -5,13 +5,13 @@ from pathlib import Path
 import click
 
 from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._contracts.proofs.journey.check import RESULTS, link, verification_of
 from comity._contracts.proofs.journey.file import MAX_JOURNEY_BYTES, START, encode_journey, parse_journey
 from comity._contracts.proofs.journey.legs import HOLDS, by_ledger, check_leg
 from comity._contracts.proofs.journey.links import in_order_of_travel
 from comity._ledger.errors import LedgerError
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.proofs import printing
 from comity._nodes.cli.proofs.verify import report

@@ -1,28 +1,22 @@
 """The commands `comity trust`: create, update, show and compare trust files. The light install is enough."""
 
 import json
-import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-from hashlib import sha256
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._api.runtime.input_files import read_genesis, read_small_file
-from comity._ledger.atomic_files import replace_file, write_new_file
-from comity._ledger.errors import LedgerError, Malformed, Untrue
-from comity._ledger.paths import is_dir
+from comity._api.runtime.input_files import read_genesis
+from comity._api.runtime.output_files import write_new
+from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import majority_option, stop
 from comity._nodes.cli.units import Duration
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
-    from comity._ledger.archive.trust import TrustSource, TrustUpdate
     from comity._ledger.tlog.trust import TrustFile
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
@@ -51,13 +45,9 @@ def create(genesis_path: Path, authority: str, majority: bool, further: bool, ou
     genesis = read_genesis(genesis_path)
     try:
         created = TrustFile(genesis, authority, majority, further)
-        write_new_file(out, created.encode())
     except LedgerError as error:
         stop(str(error), EXIT_USAGE)
-    except FileExistsError:
-        stop(f"{out}: exists already; nothing is overwritten", EXIT_USAGE)
-    except OSError as error:
-        stop(f"{out}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    write_new(out, created.encode())
     if as_json:
         click.echo(json.dumps({"file": str(out), **_summary(created)}, indent=2))
     else:
@@ -112,30 +102,9 @@ def update(
     status: 0 up to date; 1 the source is older than FILE or --max-age, is of another network, or shows a forged, forked
     or incomplete history; 2 usage error; 3 the source is not available.
     """
-    from comity._api.client.trust_update import _RecordedSource, _age_text, _is_url, _save_evidence, _write_update, open_source, read_trust_file, reading, update_with_retries
-    before = read_trust_file(file)
-    with reading(location):
-        source = _RecordedSource(open_source(location))
-        try:
-            done = update_with_retries(
-                before,
-                source,
-                wait_s if _is_url(location) else 0,
-                accept_further="".join(accept_further.lower().split()),
-            )
-        except Untrue as error:
-            if error.code == "steps_withheld" and before.majority:
-                older = "If the ledger's validators do not require a majority, create the file with --any-validator"
-                stop(f"{location}: {error}. {older}", EXIT_FAILED)
-            if error.code not in ("trust_fork", "signer_replaced"):
-                raise
-            stop(f"{location}: {error}\n{_save_evidence(out or file, before, source)}", EXIT_FAILED)
-    age_s = max(0, int(time.time()) - done.cosigned_at_s)
-    cosigned = f"cosigned {time_text(done.cosigned_at_s)}, {_age_text(age_s)} ago"
-    if max_age_s is not None and age_s > max_age_s:
-        expected = f"expected at most {max_age_s} seconds: use another source"
-        stop(f"{location}: source_too_old: its newest checkpoint was {cosigned}; {expected}", EXIT_FAILED)
-    _write_update(file, out, before, done.trust)
+    from comity._api.client.trust_update import update_file
+
+    before, done, age_s, cosigned = update_file(file, location, out, wait_s, max_age_s, accept_further)
     target, changed = out or file, done.trust != before
     not_checked = [f"the end of {pin.subject}: it is beyond the source's checkpoint" for pin in done.unchecked_pins]
     if as_json:
@@ -160,14 +129,6 @@ def update(
             f"history, so {target} may still trust a retired key. Try again; if this lasts, tell your authority",
             EXIT_FAILED,
         )
-
-
-
-
-
-
-
-
 
 
 @trust.command("compare")
@@ -237,16 +198,6 @@ def _further_fingerprint(found: TrustFile) -> str | None:
     from comity._ledger.tlog.trust.history import FURTHER_COSIGNERS
 
     return further_fingerprint(found) if found.history.about(FURTHER_COSIGNERS) else None
-
-
-
-
-
-
-
-
-
-
 
 
 def _events(found: TrustFile) -> list[str]:

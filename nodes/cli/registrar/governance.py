@@ -33,7 +33,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.client.planning import corridor_in_force
+from comity._api.documents.key_files import read_public_key
 from comity._api.runtime.input_files import read_genesis, read_policy, read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._ledger.binding import is_bound_elsewhere
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
@@ -47,22 +49,20 @@ from comity._nodes.cli.connection import (
     signer_options,
     signing_as,
 )
-from comity._nodes.cli.corridor import corridor_change_lines, corridor_lines, corridor_option
+from comity._nodes.cli.corridor import corridor_change_lines, corridor_lines, corridor_option, warn_of_corridor
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
-from comity._api.documents.key_files import read_public_key
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.ledger import held_ledger, ledger_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.registrar.document_proposals import define_document, require_documents
 from comity._nodes.cli.registrar.early_activation import refuse_early_activation, without_release_option
 from comity._nodes.cli.registrar.handover import announce_handover
-from comity._nodes.registrar.proposed_changes import membership_signature, proposed_changes
 from comity._nodes.cli.registrar.require_binding import require_binding
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED
+from comity._nodes.registrar.proposed_changes import membership_signature, proposed_changes
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -183,6 +183,8 @@ def propose(
     """
     key = private_key(key_path)
     with open_client(gateway) as client:
+        if asked.get("corridor") is not None:
+            warn_of_corridor(asked["corridor"])
         changes = proposed_changes(client, asked)
         payload: dict[str | int, Any] = {"title": title, "changes": changes}
         if height is not None:

@@ -1,19 +1,14 @@
 """Leads registrars through the second step of retiring a key: the membership change that distrusts it."""
 
-import time
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._ledger.errors import Untrue
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
-    from comity._ledger.tlog.entry import Genesis
-    from comity._ledger.tlog.membership import MembershipRegister, Step
-    from comity._ledger.tlog.trust import TrustFile
-
+    pass
 
 
 def announce_handover(changes: Iterable[Any], gateway: str) -> None:
@@ -36,9 +31,3 @@ def pending_lines(membership: dict[str, Any]) -> list[str]:
     if membership.get("key_history_stale"):
         lines.append("pending: the validators have not signed the latest change of validators or keys into trust files")
     return lines
-
-
-
-
-
-

@@ -21,76 +21,42 @@ authority has up to four, and any one of them is enough. `--trust` and `--distru
 """
 
 import json
-import time
-from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 from click.core import ParameterSource
 
-from comity._api.client.following import authority_of, present_trust
-from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._api.runtime.proxies import is_loopback
-from comity._ledger.atomic_files import replace_file, write_new_file
-from comity._ledger.errors import LedgerError, Malformed, Untrue
+from comity._ledger.atomic_files import replace_file
 from comity._ledger.keys.loader import KeyLocation
-from comity._ledger.parsing.text import UnparsableInput, decode_text
 from comity._ledger.tlog.membership import (
     MembershipChange,
-    MembershipRegister,
-    Role,
-    Step,
-    StepAction,
-    appoint_step,
-    parse_step,
 )
-from comity._ledger.tlog.policy import format_policy, is_trust_file, parse_policy
-from comity._ledger.tlog.signed_changes import (
-    check_signatures,
-    sign_change,
-    signer_key,
-    split_change,
-    verify_chain,
-)
-from comity._ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, signed_changes_of, trust_policy
 from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
-from comity._nodes.cli.offline import majority_option
+from comity._nodes.cli.offline import TERMINAL, majority_option, stop
 from comity._nodes.cli.registrar.handover import pending_lines
-from comity._nodes.registrar.handover import check_signers, handover_steps
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.registrar.membership import (
+    ChangeRequest,
+    ChangeSource,
+    add_signature,
+    check_change,
+    propose_change,
+    read_held_trust,
+    submit_change,
+)
 from comity._nodes.shell_commands import command
-
-if TYPE_CHECKING:
-    from comity._ledger.tlog.entry import Genesis
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 
 
-
-
-
-
-
-
-
-
-def _fetch_membership(gateway: str) -> dict[str, Any]:
-    with open_client(gateway) as client:
-        return client.membership()
-
-
-
-
-def _write(path: Path, data: bytes, *, replace: bool = False) -> None:
-    """Write a file atomically. An existing file is overwritten only if `replace` is set."""
+def _write(path: Path, data: bytes) -> None:
     try:
-        replace_file(path, data) if replace else write_new_file(path, data)
-    except FileExistsError:
-        stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
+        replace_file(path, data)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
@@ -164,37 +130,14 @@ def propose(
     retire_keys: bool = False,
 ) -> None:
     """Write a change to the current membership, for both registrars to sign."""
-    from comity._nodes.registrar.membership import _genesis, _member, _recovery, _register, _with_handover, read_held_trust
-    genesis = _genesis(genesis_path)
-    register, _ = _register(genesis, gateway, changes)
-    try:
-        steps = [parse_step(_member(path)) for path in added]
-        if lost is not None:
-            steps = _recovery(register, lost, steps)
-        for verb, names in ((StepAction.PROMOTE, promote), (StepAction.DEMOTE, demote), (StepAction.REMOVE, remove)):
-            steps += [Step(verb, name) for name in names]
-        for verb, signers in ((StepAction.TRUST, trust), (StepAction.DISTRUST, distrust)):
-            steps += [Step(verb, name, signer=signer_key(who, read_small_file(path))) for name, who, path in signers]
-        if retire_keys:
-            steps = _with_handover(steps, register, read_held_trust(genesis_path), gateway)
-        if not steps:
-            expected = "--add, --promote, --demote, --remove, --trust, --distrust or --retire-keys"
-            stop(f"nothing to change: expected {expected}", EXIT_USAGE)
-        change = register.change(steps)
-    except Malformed as error:
-        stop(str(error), EXIT_USAGE)
-    except Untrue as error:
-        stop(str(error), EXIT_FAILED)
-    _write(out, change.text().encode())
+    asked = ChangeRequest(added, promote, demote, remove, lost, trust, distrust, retire_keys)
+    change = propose_change(read_held_trust(genesis_path), ChangeSource(gateway, changes, open_client), asked)
+    write_new(out, change.text().encode())
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
     if retire_keys:
         click.echo("note: sign with a key that was trusted before this change; a retired one may sign it", err=True)
     click.echo(f"written to {out}; each registrar now signs it: {command('membership', 'sign', out)}", err=True)
-
-
-
-
 
 
 @membership.command("sign")
@@ -208,22 +151,11 @@ def sign(file: Path, genesis_path: Path, key_path: KeyLocation, gateway: str | N
 
     If earlier changes gave another registrar's key the right to sign, add --gateway or --changes.
     """
-    from comity._nodes.registrar.membership import _genesis, _register, read_change
-    genesis = _genesis(genesis_path)
-    register = MembershipRegister.of_genesis(genesis)
-    if gateway is not None or changes is not None:
-        register, _ = _register(genesis, gateway, changes)
-    change, _, data = read_change(file)
-    try:
-        if change.present == register.digest:
-            register.after_new(change)
-        signed = sign_change(data, private_key(key_path), register)
-        signatures = check_signatures(register, *split_change(signed))
-    except (Malformed, Untrue) as error:
-        is_first_membership = error.code == "not_a_registrar" and gateway is None and changes is None
-        hint = ". If a membership change has trusted this key, add --gateway or --changes" * is_first_membership
-        stop(f"{file}: {error}{hint}", EXIT_FAILED)
-    _write(file, signed, replace=True)
+    source = ChangeSource(gateway, changes, open_client)
+    change, signed, signatures = add_signature(
+        file, read_held_trust(genesis_path).genesis, source, private_key(key_path)
+    )
+    _write(file, signed)
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
     _print_signatures(signatures.signed, signatures.missing)
@@ -256,23 +188,8 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
     Exit status: 0 you can submit it, 1 it is invalid or signatures are missing, 2 usage error, 3 a file or the gateway
     is unavailable.
     """
-    from comity._nodes.registrar.membership import _genesis, _register, read_change
-    genesis = _genesis(genesis_path)
-    register, _ = _register(genesis, gateway, changes)
-    change, lines, data = read_change(file)
-    problem, members = "", list[str]()
-    signed: tuple[str, ...] = ()
-    missing = tuple(authority.name for authority in genesis.authorities)
-    try:
-        signatures = check_signatures(register, change, lines)
-        signed, missing = signatures.signed, signatures.missing
-        members = [member.line().strip() for member in register.after_new(change).members.values()]
-        signatures.check()
-        if gateway is not None:
-            with open_client(gateway) as client:
-                check_signers(client, genesis, register, data)
-    except Untrue as error:
-        problem = str(error)
+    source = ChangeSource(gateway, changes, open_client)
+    change, members, signed, missing, problem = check_change(file, read_held_trust(genesis_path).genesis, source)
     if as_json:
         report = {
             "number": change.number,
@@ -306,30 +223,7 @@ def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
 
     Exit status: 0 committed, 1 refused, 3 proposed but not yet committed, or the gateway cannot be reached.
     """
-    from comity._nodes.registrar.membership import RETRYABLE_REFUSALS, RETRY_PAUSE_S, read_change
-    from comity._api.client import http
-
-    _, _, data = read_change(file)
-    until_s = time.monotonic() + wait
-    while True:
-        refused = ""
-        reply: dict[str, Any] = {"state": "unanswered", "number": 0, "detail": ""}
-        with open_client(gateway) as client:
-            try:
-                reply = client.change_membership(data)
-            except http.Unreachable, http.Unavailable, http.Overloaded:
-                # The change may have been accepted anyway. Resubmitting is safe: it is applied only once.
-                if time.monotonic() >= until_s:
-                    raise
-            except http.ProblemError as error:
-                if error.code != "change_refused":
-                    raise
-                reply["state"], refused = "refused", str(error.detail or error)
-        if (refused and not refused.startswith(RETRYABLE_REFUSALS)) or reply["state"] == "committed":
-            break
-        if reply["state"] != "unanswered" and time.monotonic() >= until_s:
-            break
-        time.sleep(RETRY_PAUSE_S)
+    reply, refused = submit_change(file, gateway, open_client, wait)
     if as_json:
         click.echo(json.dumps({**reply, "detail": refused or reply["detail"]}, indent=2))
     elif refused:
@@ -350,10 +244,9 @@ def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
 @_JSON
 def show(genesis_path: Path, gateway: str | None, changes: Path | None, save: Path | None, as_json: bool) -> None:
     """Show the membership that follows from the signed changes, and its hash. You need not trust the gateway."""
-    from comity._nodes.registrar.membership import _genesis, _register
-    register, notes = _register(_genesis(genesis_path), gateway, changes)
+    register, notes = ChangeSource(gateway, changes, open_client).register(read_held_trust(genesis_path).genesis)
     if save is not None:
-        _write(save, b"".join(notes), replace=True)
+        _write(save, b"".join(notes))
     if as_json:
         document = {"number": register.number, "digest": register.digest.hex(), "text": register.text()}
         click.echo(json.dumps(document, indent=2))
@@ -367,7 +260,8 @@ def show(genesis_path: Path, gateway: str | None, changes: Path | None, save: Pa
 @_JSON
 def status(gateway: str, as_json: bool) -> None:
     """Show the members, whether each is reachable, and how far behind it is."""
-    found = _fetch_membership(gateway)
+    with open_client(gateway) as client:
+        found = client.membership()
     if as_json:
         click.echo(json.dumps(found, indent=2))
         return
@@ -383,16 +277,6 @@ def status(gateway: str, as_json: bool) -> None:
         )
     for line in pending_lines(found):
         click.echo(line)
-
-
-
-
-
-
-
-
-
-
 
 
 @membership.command("policy")
@@ -423,11 +307,7 @@ def policy(
 
     With --any-validator, a dishonest authority could make two histories verify.
     """
-    from comity._nodes.registrar.policy_files import _POLICY_COMMAND, _authority_of, _key_history, _refuse_replaced_key, _with_log_key
-    from comity._nodes.registrar.membership import _genesis, _register, read_held_trust
-    from comity._ledger.tlog.policy_succession import succeeding_policies
-    from comity._nodes.config import ConfigError
-    from comity._nodes.validator.membership.member_policy import policy_of_members
+    from comity._nodes.registrar.policy_files import current_policy
 
     if (authority is None) == (known is None):
         stop("expected one of --authority and --policy", EXIT_USAGE)
@@ -437,40 +317,10 @@ def policy(
             "as the old one",
             EXIT_USAGE,
         )
-    genesis = _genesis(genesis_path)
-    register, notes = _register(genesis, gateway, changes)
-    before = None if known is None else read_policy(known)
-    held = read_held_trust(genesis_path)
-    if known is not None and before is not None and is_trust_file(before):
-        before, held = trust_policy(before).plain(), read_held_trust(known)
-    history = _key_history(held, gateway, changes)
-    if held.history_note and notes != list(held.changes):
-        # Signatures of the registrars alone would get round the keys that the trust file lists as replaced.
-        if history is None:
-            stop(f"{gateway or changes}: has no key history with these changes: use a trust file", EXIT_FAILED)
-        register, notes = history.registers[-1], list(history.changes)
-    if before is not None:
-        authority = _authority_of(genesis, before) if history is None else authority_of(history, before)
-    if history is None and gateway is None:
-        click.echo(
-            f"# this file keeps the old log key; if the authorities have replaced it, use: {_POLICY_COMMAND}",
-            err=True,
-        )
-    elif history is None and gateway is not None and authority is not None:
-        _refuse_replaced_key(genesis, gateway, authority)
-    try:
-        if before is not None:
-            text = succeeding_policies(before, genesis, notes)[-1].decode()
-        else:
-            text = policy_of_members(genesis, authority or "", register.of(Role.VOTER), majority=majority)
-        if history is not None and authority is not None:
-            text = _with_log_key(text, replace(history, authority=authority))
-    except ConfigError as error:
-        stop(str(error), EXIT_USAGE)
-    except LedgerError as error:
-        stop(f"{known}: {error}", EXIT_FAILED)
+    source = ChangeSource(gateway, changes, open_client)
+    text = current_policy(genesis_path, source, authority, known, TERMINAL.tell, majority=majority)
     if out is None:
         click.echo(text, nl=False)
     else:
-        _write(out, text.encode(), replace=True)
+        _write(out, text.encode())
         click.echo(f"written to {out}")

@@ -12,10 +12,10 @@ from typing import NoReturn
 
 import click
 
+from comity._api.runtime.output_files import write_all_or_none
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.paths import exists
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._api.runtime.output_files import write_all_or_none
 from comity._nodes.exit_status import EXIT_USAGE
 
 _FOLDER = click.Path(path_type=Path, file_okay=False)

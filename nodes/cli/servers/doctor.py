@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.output_files import write_new
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.paths import exists
-from comity._api.runtime.output_files import write_new
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE

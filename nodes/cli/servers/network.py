@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -21,14 +21,15 @@ from comity._ledger.paths import exists
 from comity._nodes.cli.corridor import corridor_lines, corridor_option, warn_of_corridor
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
-from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values, with_required_values
+from comity._nodes.cli.offline import stop
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._contracts.kernel.corridor import Corridor
     from comity._ledger.tlog.entry import Genesis
-    from comity._nodes.setup.provisioning.founding_documents import Agreement, AuthorityPart, NetworkTerms
+    from comity._nodes.setup.provisioning.founding_documents import Agreement
     from comity._nodes.setup.provisioning.rehearsal_network import Network
 
 _AUTHORITIES = ("kz-kgd:KZ", "cn-gacc:CN")
@@ -62,11 +63,6 @@ _PLAINTEXT = click.option(
     "--plaintext", is_flag=True, help="Let gateways serve plain HTTP beyond loopback, on a protected network."
 )
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
-
-
-def _usage_error(message: str) -> NoReturn:
-    click.echo(f"error: {message}", err=True)
-    raise SystemExit(EXIT_USAGE)
 
 
 @click.group(cls=OrderedGroup)
@@ -147,6 +143,7 @@ def network_init(
     from comity._ledger.tlog.entry import Genesis
     from comity._nodes.config import ConfigError
     from comity._nodes.setup.provisioning.additional_gateway import check_host
+    from comity._nodes.setup.provisioning.founding_options import genesis_parameters
     from comity._nodes.setup.provisioning.rehearsal_network import contracts_of, init_network
 
     try:
@@ -163,11 +160,11 @@ def network_init(
             base_port=base_port,
             witness=witness,
             contracts=contracts_of(contracts),
-            parameters=_parameters(parameters, corridor, contracts),
+            parameters=genesis_parameters(parameters, corridor, contracts),
             documents=documents,
         )
     except ConfigError as error:
-        _usage_error(str(error))
+        stop(str(error), EXIT_USAGE)
     _warn(Genesis.decode(made.genesis.read_bytes()), production)
     if as_json:
         click.echo(json.dumps(_network_json(made), indent=2))
@@ -194,7 +191,7 @@ def network_trial(directory: Path, owner: int | None) -> None:
         else:
             create_trial(directory, owner)
     except ConfigError as error:
-        _usage_error(str(error))
+        stop(str(error), EXIT_USAGE)
 
 
 def _warn(genesis: Genesis, production: bool) -> None:
@@ -228,7 +225,7 @@ def _warn_without_routes(parameters: Mapping[str, int | str]) -> None:
 def _authority(text: str) -> tuple[str, str]:
     name, colon, country = text.partition(":")
     if not colon:
-        _usage_error(f"--authority: expected NAME:COUNTRY, got {text!r}")
+        stop(f"--authority: expected NAME:COUNTRY, got {text!r}", EXIT_USAGE)
     return name, country
 
 
@@ -273,40 +270,6 @@ def _show_network(made: Network) -> None:
             "declarants can hide private fields when each authority has published an envelope key: comity "
             "envelope new-key FILE, then comity envelope publish-key"
         )
-
-
-def _pairs(texts: tuple[str, ...], option: str) -> dict[str, str]:
-    pairs: dict[str, str] = {}
-    for text in texts:
-        name, equals, value = text.partition("=")
-        if not equals:
-            _usage_error(f"--{option}: expected NAME=VALUE, got {text!r}")
-        if name in pairs:
-            _usage_error(f"--{option}: {name} is given twice: {pairs[name]} and {value}")
-        pairs[name] = value
-    return pairs
-
-
-def _parameters(texts: tuple[str, ...], corridor: Corridor | None, contracts: tuple[str, ...]) -> dict[str, int | str]:
-    from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, find_contradiction
-    from comity._ledger.errors import Misuse
-    from comity._nodes.setup.provisioning.rehearsal_network import contracts_of
-
-    values: dict[str, int | str] = {} if corridor is None else {"corridor": corridor.text()}
-    for name, text in _pairs(texts, "parameter").items():
-        if name in values:
-            _usage_error("expected --corridor or --parameter corridor, got both")
-        try:
-            values[name] = int(text) if isinstance(PARAMETERS.get(name), IntegerParameter) else text
-            check_parameter(name, values[name])
-        except ValueError:
-            _usage_error(f"--parameter: {name}: expected a whole number, got {text!r}")
-        except Misuse as error:
-            _usage_error(f"--parameter: {error}")
-    wrong = find_contradiction(lambda name: values.get(name, PARAMETERS[name].default))
-    if wrong is not None:
-        _usage_error(f"--parameter: {wrong}")
-    return with_required_values(with_recommended_values(values, contracts_of(contracts)))
 
 
 # --- two real authorities --------------------------------------------------------------------------------------------
@@ -369,7 +332,7 @@ def network_part(
             new_key=new_key or generate_software_key,
         )
     except (ConfigError, LedgerError) as error:
-        _usage_error(str(error))
+        stop(str(error), EXIT_USAGE)
     if as_json:
         click.echo(json.dumps({"part": str(path), "sha256": sha256(path.read_bytes()).hexdigest()}, indent=2))
         return
@@ -399,21 +362,22 @@ def network_terms(
 
     One side runs this command, and sends FILE to the other.
     """
-    from comity._ledger.errors import LedgerError
     from comity._api.runtime.output_files import write_new
+    from comity._ledger.errors import LedgerError
     from comity._nodes.config import ConfigError
     from comity._nodes.setup.provisioning.founding_documents import NetworkTerms, parse_terms
+    from comity._nodes.setup.provisioning.founding_options import genesis_parameters
     from comity._nodes.setup.provisioning.rehearsal_network import contracts_of
 
     try:
         now_ms = time.time_ns() // 1_000_000
         terms = NetworkTerms(
-            origin, now_ms, contracts_of(contracts), _parameters(parameters, corridor, contracts), production
+            origin, now_ms, contracts_of(contracts), genesis_parameters(parameters, corridor, contracts), production
         )
         data = terms.text().encode()
         parse_terms(data)
     except (ConfigError, LedgerError, UnicodeEncodeError) as error:
-        _usage_error(str(error))
+        stop(str(error), EXIT_USAGE)
     write_new(file, data)
     click.echo(terms.text(), nl=False)
     if corridor is not None:
@@ -466,21 +430,24 @@ def network_agree(
     from comity._nodes.setup.installation.history import NEW_INSTALLATION
     from comity._nodes.setup.provisioning.document_exchange import parse_sources
     from comity._nodes.setup.provisioning.founding import FoundingCeremony
+    from comity._nodes.setup.provisioning.founding_options import read_exchanged_files
 
     if no_copy and copy_from:
-        _usage_error("expected --copy-from or --no-copy, got both")
+        stop("expected --copy-from or --no-copy, got both", EXIT_USAGE)
     if (no_copy or copy_from) and exists(directory / NEW_INSTALLATION):
-        _usage_error("--copy-from and --no-copy do not apply here: set copy_from in the installation's file instead")
+        stop(
+            "--copy-from and --no-copy do not apply here: set copy_from in the installation's file instead", EXIT_USAGE
+        )
     made = None
     try:
         sources = parse_sources(copy_from) if copy_from or no_copy else None
         ceremony = FoundingCeremony.load(directory)
-        terms, parts = _read_exchanged_files(files)
+        terms, parts = read_exchanged_files(files)
         agreement = ceremony.agreement(terms, parts, time.time_ns() // 1_000_000)
         if received_codes:
             made = ceremony.conclude(agreement, received_codes, sources)
     except (ConfigError, Malformed) as error:
-        _usage_error(str(error))
+        stop(str(error), EXIT_USAGE)
     except Untrue as error:
         click.echo(f"error: {error}", err=True)
         raise SystemExit(EXIT_FAILED) from error
@@ -502,29 +469,6 @@ def network_agree(
         repeated = command("network", "agree", directory, *files, *options)
         click.echo(f"\nread to the other side:  {agreement.codes[own]}")
         click.echo(f"and with what they read to you:\n  {repeated} --fingerprint DIGITS")
-
-
-def _read_exchanged_files(files: tuple[Path, ...]) -> tuple[NetworkTerms, list[AuthorityPart]]:
-    """Parse the exchanged files into terms and parts, telling them apart by their first line."""
-    from comity._api.runtime.input_files import read_small_file
-    from comity._ledger.errors import Malformed, Untrue
-    from comity._nodes.setup.provisioning.founding_documents import TERMS_HEADER, parse_part, parse_terms
-
-    terms, parts = list[Any](), []
-    for path in files:
-        data = read_small_file(path)
-        try:
-            if data.lstrip().startswith(TERMS_HEADER.encode()):
-                terms.append(parse_terms(data))
-            else:
-                parts.append(parse_part(data))
-        except (Malformed, Untrue) as error:
-            raise type(error)(error.code, f"{path}: {error.args[0]}") from error
-    if not terms:
-        _usage_error("expected the terms among the files: one side creates them for both with `comity network terms`")
-    if any(each != terms[0] for each in terms):
-        raise Untrue("two_terms", "two different terms: expected one terms file, the same on both sides")
-    return terms[0], parts
 
 
 def _short(key: bytes) -> str:

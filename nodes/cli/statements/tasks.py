@@ -8,10 +8,10 @@ from typing import Any
 
 import click
 
+from comity._api.documents.key_files import read_public_key
 from comity._api.runtime.input_files import read_policy
 from comity._contracts.kernel.identifiers import parse_container, parse_hs, parse_ucr
 from comity._ledger.paths import is_dir
-from comity._api.documents.key_files import read_public_key
 from comity._nodes.cli.offline import canonical_identifier, policy_option
 from comity._nodes.cli.proofs.contents_options import contents_options
 from comity._nodes.cli.questions.records import record_of

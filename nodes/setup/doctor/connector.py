@@ -43,7 +43,6 @@ from comity._ledger.atomic_files import lock_exclusively
 from comity._ledger.errors import LedgerError
 from comity._ledger.paths import exists, is_dir
 from comity._nodes.config.connect import IMPORT_KINDS, kinds_line
-from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 
 # Fields that a message brings along without a path for them.
 _IMPLIED_FIELDS = ("number", "version")

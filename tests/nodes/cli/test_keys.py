@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_private_key
 
+from comity._api.documents.key_files import read_public_key
 from comity._ledger.algorithms import PrivateKey, PublicKey
 from comity._ledger.installation import install_command
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.policy import parse_policy
-from comity._api.documents.key_files import read_public_key
 from comity._nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.support.commands import run_command
 from tests.support.ledger.loose_keys import spelled_loosely

@@ -20,7 +20,7 @@ from comity._ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.signed_changes import sign_change
 from comity._ledger.tlog.trust import TrustFile
-from comity._nodes.cli.registrar import membership as command
+from comity._nodes.registrar.membership import RETRYABLE_REFUSALS
 from comity._nodes.config import load_validator_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.setup.provisioning.new_validator import ValidatorAddresses, make_new_validator
@@ -341,7 +341,7 @@ def test_a_file_that_is_not_a_change_is_not_submitted(office: Office, gateway: G
 
 def test_every_reason_for_which_raft_drops_a_change_is_retried() -> None:
     of_others = {"uncommitted_limit", "too_many_reads", "leader_changed", "no_answer"}  # of statements and of reads
-    assert {reason.value for reason in DropReason} - of_others <= set(command.RETRYABLE_REFUSALS)
+    assert {reason.value for reason in DropReason} - of_others <= set(RETRYABLE_REFUSALS)
 
 
 def test_signing_with_a_later_key_suggests_the_current_membership(office: Office) -> None:

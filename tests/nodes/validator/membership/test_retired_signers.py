@@ -14,8 +14,8 @@ from comity._contracts.governance.views import change_view
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.membership import Step, StepAction, appoint_step
 from comity._ledger.tlog.signed_changes import sign_change
-from comity._nodes.registrar.handover import check_signers, handover_steps
 from comity._nodes.proto import peer_pb2
+from comity._nodes.registrar.handover import check_signers, handover_steps
 from comity._nodes.validator.membership.changes import MembershipCoordinator
 from comity._nodes.validator.membership.retired_signers import RetiredSigners
 from tests.nodes.validator.finality.history_support import Validators
