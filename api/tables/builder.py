@@ -1,11 +1,11 @@
 """Brings the tables up to date by executing the blocks that they lack.
 
 Each batch of blocks is proven to be part of the checkpoint before it is executed, and is stored in one transaction with
-the new position. Signatures and state roots are left to the cosigners and to `comity audit`.
+the new position.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 from typing import Any
@@ -16,22 +16,20 @@ from comity._api.tables.database import TablesDatabase
 from comity._api.tables.replay import take_from_replay
 from comity._api.tables.schema import LAYOUT, TABLES, Row
 from comity._api.tables.set_aside import CURRENT, ENTRY_PREFIX, IMPORT_PREFIX, TRADE, RowGuard, TableRows
-from comity._contracts.audit.traced_execution import ChangedRecord, TracedExecution
+from comity._contracts.audit.follower import ChangedRecord, Effect, PendingState, follow_blocks
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.escort.record import Movement
-from comity._contracts.execute import genesis_state
 from comity._contracts.kernel.machine import AGENCY, OFFICER, REGISTRAR, SYSTEM
-from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.figures.trade import OnwardLoads
 from comity._contracts.registry.record import Participant, decode_participant, participant_key
 from comity._contracts.release_history import current_release
 from comity._ledger.archive.export import TileSource
-from comity._ledger.archive.verified_blocks import Block, verified_blocks
+from comity._ledger.archive.verified_blocks import verified_blocks
 from comity._ledger.errors import Misuse, Untrue
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.checkpoint import Checkpoint
-from comity._ledger.tlog.entry import BlockRecord, Genesis
+from comity._ledger.tlog.entry import Genesis
 
 _BUNDLES_A_BATCH = 64
 _DECIDING_ROLES = frozenset((OFFICER, SYSTEM, REGISTRAR, AGENCY))
@@ -73,8 +71,8 @@ def update_tables(
             if database.position != position:
                 raise Misuse(f"{database.path}: another process is updating these tables")
             batch = _Batch(database)
-            for block in blocks:
-                batch.execute(block)
+            for effect in follow_blocks(batch, blocks):
+                batch.add(effect)
             batch.store()
             database.set(size=reached.size, frontier=reached.frontier, release=current_release())
         position = reached
@@ -120,72 +118,31 @@ def _continue_upgrade(
     return read
 
 
-def _skip_signature(*_: object) -> None:
-    """Both authorities cosigned the log that contains the statement."""
-
-
-class _Batch:
+class _Batch(PendingState):
     """The state and the rows of several blocks. A record that changes often is converted to rows only once."""
 
     def __init__(self, database: TablesDatabase) -> None:
+        super().__init__(database.state)
         self._database = database
         self._guard = RowGuard(database)
-        self._values: dict[str, bytes | None] = {}
-        self._changes: dict[str, bytes | None] = {}
         self._records: dict[tuple[str, str], tuple[object, _rows.Source]] = {}
         self._versions: dict[str, int] = {}
         self._rows: defaultdict[str, list[Row]] = defaultdict(list)
-
-    def get(self, key: str) -> bytes | None:
-        try:
-            return self._values[key]
-        except KeyError:
-            value = self._values[key] = self._database.state(key)
-            return value
-
-    def execute(self, block: Block) -> None:
-        record = block.record
-        if isinstance(record, Genesis):
-            changes = genesis_state(record)
-            source = _rows.Source(0, None, record.time_ms)
-            for authority in record.authorities:
-                registrar = decode_participant(changes[participant_key(authority.registrar_id)])
-                self._records["registry", registrar.id] = registrar, source
-            self._apply(changes)
-        else:
-            self._execute_statements(block.statements(), record)
-
-    def _execute_statements(self, statements: list[Statement], record: BlockRecord) -> None:
-        execution = TracedExecution(self, record.time_ms, record.height)
-        execution.begin()
-        # A deadline has no statement: the block record proves it.
-        deadlines = _rows.Source(record.first + len(statements), None, record.time_ms)
-        self._note(execution.take_changed(), None, None, deadlines)
-        for index, statement in enumerate(statements, record.first):
-            outcome = execution.execute(statement, _skip_signature)
-            if outcome is not Outcome.ACCEPTED:
-                raise Untrue("not_executed", f"entry {index}: this release gives {outcome.fact}; upgrade Comity")
-            source = _rows.Source(index, statement.id, record.time_ms)
-            self._rows["statements"].append(_rows.of_statement(statement, source))
-            self._note(execution.take_changed(), statement, execution.participant(statement.iss), source)
-        self._apply(execution.changes)
-
-    def _apply(self, changes: Mapping[str, bytes | None]) -> None:
-        self._values.update(changes)
-        self._changes.update(changes)
 
     def _add(self, rows: TableRows | None) -> None:
         for table, row in rows or ():
             self._rows[table].append(row)
 
-    def _note(
-        self,
-        changed: list[ChangedRecord],
-        statement: Statement | None,
-        signer: Participant | None,
-        source: _rows.Source,
-    ) -> None:
-        for each in changed:
+    def add(self, effect: Effect) -> None:
+        statement, signer = effect.statement, effect.signer
+        source = _rows.Source(effect.entry, statement.id if statement else None, effect.block.time_ms)
+        if isinstance(effect.block, Genesis):
+            for authority in effect.block.authorities:
+                registrar = decode_participant(self.get(participant_key(authority.registrar_id)) or b"")
+                self._records["registry", registrar.id] = registrar, source
+        if statement is not None:
+            self._rows["statements"].append(_rows.of_statement(statement, source))
+        for each in effect.changed:
             record = each.record
             self._records[each.contract.name, each.subject] = record, source
             rows = partial(_rows_of_entry, each, statement, signer, source)
@@ -250,8 +207,8 @@ class _Batch:
         for record, source in self._records.values():
             if isinstance(record, Declaration):
                 self._write_trade(record, source)
-        affected = verdicts.affected_movements(self._database, self._changes)
-        self._database.write_state(self._changes)
+        affected = verdicts.affected_movements(self._database, self.changes)
+        self._database.write_state(self.changes)
         for mrn in affected:
             verdicts.update_verdict(self._database, mrn)
 

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from comity._api.connect.followers.events import RecordEvent, Summary, with_derived_events
 from comity._api.connect.store import Store
+from comity._contracts.audit.follower import PendingState
 from comity._ledger.statement import Statement
 
 # Takes the events of a batch, inside the transaction that advances the position.
@@ -32,24 +33,16 @@ def keys_in_states(store: Store, contract: str, states: Sequence[str]) -> list[s
     return [key.removeprefix(_SUMMARY) for key, raw in rows if summary_of(raw).state in states]
 
 
-class Batch:
-    """Changes to the state and the events behind them, not stored yet. Reads see the changes."""
+class Batch(PendingState):
+    """Changes to the state and the events behind them, not stored yet."""
 
     def __init__(self, store: Store, participant: str) -> None:
+        super().__init__(store.get)
         self._store = store
         self._participant = participant
-        self._read: dict[str, bytes | None] = {}
         self._signed: list[tuple[bytes, int]] = []
-        self.changes: dict[str, bytes | None] = {}
         self.events: list[RecordEvent] = []
         self.meta: dict[str, object] = {}
-
-    def get(self, key: str) -> bytes | None:
-        if key in self.changes:
-            return self.changes[key]
-        if key not in self._read:
-            self._read[key] = self._store.get(key)
-        return self._read[key]
 
     def summary(self, key: str) -> Summary:
         return summary_of(self.get(_SUMMARY + key))

@@ -20,9 +20,9 @@ from comity._ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.signed_changes import sign_change
 from comity._ledger.tlog.trust import TrustFile
-from comity._nodes.registrar.membership import RETRYABLE_REFUSALS
 from comity._nodes.config import load_validator_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.registrar.membership import RETRYABLE_REFUSALS
 from comity._nodes.setup.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
 from tests.support.commands import run_command
