@@ -262,7 +262,7 @@ class Gateway:
 
 @pytest.fixture
 def gateway(monkeypatch: pytest.MonkeyPatch) -> Iterator[Gateway]:
-    monkeypatch.setattr(command, "RETRY_PAUSE_S", 0.0)
+    monkeypatch.setattr("comity._nodes.registrar.membership.RETRY_PAUSE_S", 0.0)
     made = Gateway()
     thread = threading.Thread(target=made.server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True)
     thread.start()
