@@ -1,10 +1,9 @@
 """Finds from when other trucks may have the goods to which customs have objected.
 
-A doubt begins when the goods went home, and not when the news came. Where a trip's record does not show that time, the
-doubt begins with its loading.
+A doubt begins when the goods went home, and not when the news came. A trip's record shows that time only for a whole
+load. If the truck may have left a part behind, or the time is uncertain, the doubt begins with its loading.
 """
 
-from collections.abc import Iterator
 from typing import NamedTuple
 
 from comity._contracts.declaration.import_decisions import possibly_refuses
@@ -15,6 +14,7 @@ from comity._contracts.escort.record import Movement, load_movement, shortages_k
 from comity._contracts.escort.timeline import (
     EXPORTED,
     LOST,
+    MAX_DECISIONS_KEPT,
     MISREAD,
     MISSING,
     OF_VEHICLE,
@@ -22,6 +22,7 @@ from comity._contracts.escort.timeline import (
     TAKEN_OFF,
     Amendment,
     Finding,
+    Step,
 )
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.standing.rows import decode_row
@@ -49,19 +50,21 @@ def has_listed_exit(export: Declaration, mrn: str) -> bool:
 
 def refusal_doubt_ms(export: Declaration, trips: WorkingSet) -> int | None:
     """Return the earliest handover of a truck that may have another's refused goods, or None without a refusal."""
-    times_ms = []
-    for refusal in (each for each in export.all_imports if each.movements and possibly_refuses(each)):
-        for mrn in refusal.movements or ():
-            trip = load_movement(trips, mrn)
-            lots = timeline_of(trip).lots if trip else ()
-            is_exported = any((lot.ucr, lot.booked) == (export.ucr, EXPORTED) for lot in lots)
-            # Until the refused truck has ended abroad, any other may have taken its goods.
-            if not (is_exported or has_listed_exit(export, mrn)):
-                return 0
-            times_ms.append(refusal.since_ms)
-            if trip:
-                sent_back = (step for step in timeline_of(trip).steps if step.what == "sent_back" and not step.void)
-                times_ms += [*(step.happened_ms for step in sent_back), *_parts_left_ms(trip, export.ucr, trips)]
+    refusals = [each for each in export.all_imports if each.movements and possibly_refuses(each)]
+    times_ms = [each.since_ms for each in refusals]
+    for mrn in sorted({mrn for each in refusals for mrn in each.movements or ()}):
+        trip = load_movement(trips, mrn)
+        lots = timeline_of(trip).lots if trip else ()
+        is_exported = any((lot.ucr, lot.booked) == (export.ucr, EXPORTED) for lot in lots)
+        # Until the refused truck has ended abroad, any other may have taken its goods.
+        if not (is_exported or has_listed_exit(export, mrn)):
+            return 0
+        if trip is None:
+            continue
+        sent_back = (step for step in timeline_of(trip).steps if step.what == "sent_back" and not step.void)
+        times_ms += [_earliest_ms(trip, step) for step in sent_back]
+        if _may_have_left_part(trip, export.ucr, trips):
+            times_ms.append(_loading_ms(trip))
     return min(times_ms, default=None)
 
 
@@ -93,32 +96,37 @@ def _dropped_returns(ucr: str, last_number: int, trips: WorkingSet) -> list[tupl
 
 def goods_left_ms(trip: Movement, ucr: str, trips: WorkingSet) -> int | None:
     """Return when a trip first left goods of an export at home or was sent there, or None if it never did."""
-    home_ms = [step.happened_ms for step in timeline_of(trip).steps if step.what in _STEPS_HOME]
+    timeline = timeline_of(trip)
+    times_ms = [_earliest_ms(trip, step) for step in timeline.steps if step.what in _STEPS_HOME]
     # A ruling states what happened on paper, which may have been long before its steps.
-    on_paper_ms = [_loading_ms(trip)] if home_ms and timeline_of(trip).rulings else []
-    return min((*home_ms, *on_paper_ms, *_parts_left_ms(trip, ucr, trips)), default=None)
+    if (times_ms and timeline.rulings) or _may_have_left_part(trip, ucr, trips):
+        times_ms.append(_loading_ms(trip))
+    return min(times_ms, default=None)
 
 
-def _parts_left_ms(trip: Movement, ucr: str, trips: WorkingSet) -> Iterator[int]:
-    """Yield the times at which a truck may have left goods of an export at home, even if it has made them up since.
+def _earliest_ms(trip: Movement, step: Step) -> int:
+    """A late statement gets the time of a milestone that has overtaken it, and its own time is then unknown."""
+    is_late = step.happened_ms < step.recorded_ms
+    others = (each for each in timeline_of(trip).steps if each.statement != step.statement)
+    is_overtaken = is_late and step.statement and any(each.happened_ms == step.happened_ms for each in others)
+    return _loading_ms(trip) if is_overtaken else step.happened_ms
 
-    An amendment dates such a loss. One that nobody has dated may have happened at any time after the loading.
-    """
+
+def _may_have_left_part(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
+    """Return whether a truck may have left goods of an export at home, even if it has made them up since."""
     timeline, loaded_ms = timeline_of(trip), _loading_ms(trip)
     abroad_ms = (each.recorded_ms for each in timeline.custody if each.authority == trip.plan.destination)
     crossed_ms = next(abroad_ms, _NEVER_MS)
-    is_short = _is_short(trip, ucr, trips)
     at_home = (each for each in timeline.amendments if loaded_ms <= each.happened_ms and each.recorded_ms <= crossed_ms)
-    dated_ms = [each.happened_ms for each in at_home if _may_take_off(each, ucr, is_short=is_short)]
-    amending = {each.statement for each in timeline.amendments}
-    found_ms = [
-        each.recorded_ms for each in timeline.findings if _may_show_loss(each) and each.statement not in amending
-    ]
-    if is_short or dated_ms or any(each < crossed_ms for each in found_ms):
-        yield from dated_ms
-        is_weighed = any(each.event == "load" and each.goods_g is not None for each in timeline.readings)
-        if found_ms or timeline.rulings or not (dated_ms and is_weighed):
-            yield loaded_ms
+    is_reloaded = sum(each.event == "load" for each in timeline.readings) > 1
+    has_dropped_entries = len(timeline.amendments) >= MAX_DECISIONS_KEPT
+    return (
+        is_reloaded
+        or has_dropped_entries
+        or _is_short(trip, ucr, trips)
+        or any(_may_take_off(each, ucr) for each in at_home)
+        or any(_may_show_loss(each) and each.recorded_ms < crossed_ms for each in timeline.findings)
+    )
 
 
 def _is_short(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
@@ -132,11 +140,10 @@ def _is_short(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     )
 
 
-def _may_take_off(amendment: Amendment, ucr: str, *, is_short: bool) -> bool:
+def _may_take_off(amendment: Amendment, ucr: str) -> bool:
     changes = {field: (old, new) for field, old, new in amendment.changes}
-    if "removed_g" in changes:  # it names where the goods went, which may be into customs' hands
-        return is_short
-    if "containers" in changes and len(changes["containers"][1]) < len(changes["containers"][0]):
+    old_containers, new_containers = changes.get("containers", ((), ()))
+    if not set(old_containers) <= set(new_containers):
         return True
     if "shares" in changes:
         old_g, new_g = (sum(mass_g for each, mass_g in shares if each == ucr) for shares in changes["shares"])

@@ -13,7 +13,7 @@ from tests.support.contracts.customs import colleague
 from tests.support.contracts.freight import crossing_certificate, shares
 from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
-from tests.support.harnesses.memory_post import CN, KZ, WHEAT, WHY, MemoryPost, T, box
+from tests.support.harnesses.memory_post import CN, GATE, KZ, WHEAT, WHY, MemoryPost, T, bolt, box
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots import checks
 from tests.support.lots.mishaps import BREAKDOWN, HEALTH, free
@@ -49,7 +49,58 @@ def reported_late(post, ucr):
     return lambda: post.do("end", KZ, mrn, {"result": "returned", **HEALTH}, age_s=(post.now_ms - left_ms) // 1000)
 
 
-@pytest.mark.parametrize("mishap", [broken_down, cancelled_with_sample, partly_unloaded, reported_late])
+def reported_after_a_gate(post, ucr):
+    mrn = post.trip(ucr, "started")
+    left_ms = post.now_ms
+
+    def report():
+        post.do("reach_border", GATE, mrn)
+        post.do("end", KZ, mrn, {"result": "returned", **HEALTH}, age_s=(post.now_ms - left_ms) // 1000)
+
+    return report
+
+
+def short_at_a_weighing(post, ucr):
+    mrn = post.trip(ucr, "at_border")
+
+    def weigh():
+        post.do("amend", KZ, mrn, {"reason_code": "quantity_differs", "mass_g": 37 * T})
+        post.do("note", KZ, mrn, FINDINGS)
+
+    return weigh
+
+
+def loaded_again_with_less(post, ucr):
+    mrn = post.trip(ucr, "loaded")
+    post.do("load", GATE, mrn, {"containers": [], "mass_g": 30 * T, "tare_g": 15 * T})
+    return lambda: (post.do("note", KZ, mrn, FINDINGS), post.do("end", KZ, mrn, {"result": "cancelled", **HEALTH}))
+
+
+def made_up_after_a_sample(post, ucr):
+    mrn = post.trip(ucr, "at_border")
+    sample = [{"ucr": ucr, "mass_g": 2000, "fate": "destroyed"}]
+    post.do("amend", KZ, mrn, BREAKDOWN | {"mass_g": 30 * T, "removed": sample})
+
+    def go_home():
+        post.do("amend", KZ, mrn, BREAKDOWN | {"mass_g": 45 * T})
+        post.do("end", KZ, mrn, {"result": "returned", **HEALTH})
+
+    return go_home
+
+
+@pytest.mark.parametrize(
+    "mishap",
+    [
+        broken_down,
+        cancelled_with_sample,
+        partly_unloaded,
+        reported_late,
+        reported_after_a_gate,
+        short_at_a_weighing,
+        loaded_again_with_less,
+        made_up_after_a_sample,
+    ],
+)
 def test_a_truck_that_crossed_before_the_news_waits_until_it_is_freed(mishap):
     post = MemoryPost()
     ucr = post.declare(300)
@@ -91,9 +142,11 @@ COUNTED = {"quantities": [{"unit": "H87", "amount": "1000"}]}
     ("trip", "amendment"),
     [
         ({"containers": [box(1), box(2)]}, {"containers": [box(1)]}),
+        ({"containers": [box(1), box(2)]}, {"containers": [box(1), box(3)], "add_seals": [bolt("N3", box(3))]}),
         ({"load": COUNTED}, {"quantities": [{"unit": "H87", "amount": "600"}]}),
+        ({"load": COUNTED}, {"quantities": [{"unit": "H87", "amount": "600"}], "seals": [bolt("NEW1")]}),
     ],
-    ids=["a container", "pieces"],
+    ids=["a container", "an exchanged container", "pieces", "pieces under a new seal"],
 )
 def test_goods_that_leave_without_a_weighing_date_the_doubt(trip, amendment):
     post = MemoryPost()
