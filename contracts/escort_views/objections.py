@@ -68,9 +68,9 @@ def review_objections(export: Declaration, working: WorkingSet) -> ObjectionRevi
 
 def freeing_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
     # Most exports end here, so that their listing does not depend on every truck.
-    # News about an ended trip can bring an objection at any time, but only a truck under way can be given up.
+    # Only a truck under way can be given up. The lists themselves follow objections, which can come at any time.
     has = working.has if export.consignment and export.consignment.under_way else working.has_untracked
-    has_record = working.has(objections.objections_key(export.ucr)) or has(given_up_trips_key(export.ucr))
+    has_record = has(objections.objections_key(export.ucr)) or has(given_up_trips_key(export.ucr))
     if not (has_record or objections.refused_trucks(export)):
         return
     review = review_objections(export, working)

@@ -1,10 +1,8 @@
 """The page asks a gateway only at a click, and accepts exactly the answers that `comity verify --against` does."""
 
 import json
-import subprocess
 from dataclasses import asdict
 from itertools import combinations_with_replacement
-from pathlib import Path
 from urllib.parse import urlsplit
 
 from playwright.sync_api import expect
@@ -16,18 +14,13 @@ from comity._contracts.proofs.freshness.check import AFTERWARDS
 from comity._ledger.errors import Untrue
 from comity._ledger.merkle import consistency_proof, root_from_tiles, verify_consistency
 from comity.verify import Context, verify_file
+from tests.browser.freshness_support import asked
 from tests.support.browser.console import upload
 from tests.support.contracts.documents import PLANTS
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.ledger.periods import Periods, three_periods
 from tests.support.proofs.freshness import Showing, answer_of, false_answers, later_day
-
-
-def asked(node, tmp_path, files=(), trees=()):
-    (tmp_path / "cases.json").write_text(json.dumps({"files": dict(files), "trees": list(trees)}, default=bytes.hex))
-    script = Path(__file__).with_name("freshness.mjs")
-    return json.loads(subprocess.run([node, script, tmp_path / "cases.json"], capture_output=True, check=True).stdout)
 
 
 def as_json(said):

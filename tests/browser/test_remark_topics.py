@@ -23,6 +23,7 @@ from tests.support.harnesses.signed_chain import CROSSED, DECLARED, SignedChain
 from tests.support.lots.lot import Lot, number
 from tests.support.proofs.assessment import played
 from tests.support.proofs.journey import journeys
+from tests.support.proofs.standings import without_rows
 
 REASON = {"reason": "as decided"}
 # Each function that makes a file, and the topics that the file must have.
@@ -100,7 +101,7 @@ def truck_that_followed_a_refused_one():
     lot.declare(3, "release", tonnes=30, mark="RFSL")
     lot.post.do("declaration.correct_number", CN, lot.ucr, {"wrong": number(3), "number": number(4), **REASON})
     lot.do("cancel", 4, refused=False)
-    return lot.post.certificate(mrn)
+    return lot.post.certificate(mrn, records=True)
 
 
 @shows("unassigned_import", "set_aside")
@@ -146,7 +147,7 @@ def suspended_document_without_its_replacement():
     mrn = post.truck(ucr)
     post.do("document.suspend", AGENCY, first, REASON)
     second = post.health_certificate(ucr, replaces=first)
-    whole = parse_certificate(crossing_certificate(post, mrn))
+    whole = parse_certificate(without_rows(crossing_certificate(post, mrn, records=True)))
     return replace(whole, states=tuple(each for each in whole.states if each[0] != f"document/{second}")).encode()
 
 

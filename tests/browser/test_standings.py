@@ -8,7 +8,7 @@ import pytest
 from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._contracts.proofs.certificate import parse_certificate
 from comity.verify import Context, verify_file
-from tests.browser.test_freshness import asked
+from tests.browser.freshness_support import asked
 from tests.support.access.wheat import AGENCY, WheatPost
 from tests.support.browser.cases import Case
 from tests.support.browser.modules import assert_same_answers, run

@@ -38,6 +38,7 @@ from itertools import groupby, islice
 from typing import Any, NamedTuple
 
 from comity._contracts.catalogue import read_record
+from comity._contracts.declaration.objections import objections_key
 from comity._contracts.escort.record import Movement
 from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.kernel.machine import OFFICER
@@ -111,6 +112,7 @@ RECORD_CACHE_SIZE = 8_192
 DECLARANT_CACHE_SIZE = 16_384
 _CARRIED = totals.CARRIED.encode() + NUL
 # Tasks and priorities are all that is derived from other records, so the dependencies belong to the work list.
+_OBJECTIONS = objections_key("")
 _OF_WORK = (ROW + WORK.encode() + NUL, DEPENDENCY)
 
 
@@ -205,7 +207,7 @@ class StateLists:
         return {AT: _encode_at(size, self._after), **marks}
 
     def _affects_lists(self, key: str) -> bool:
-        return key.startswith(LISTED_PREFIXES) or _family(key) in self._tracked_families
+        return key.startswith((*LISTED_PREFIXES, _OBJECTIONS)) or _family(key) in self._tracked_families
 
     def added(self) -> None:
         """Record that the block has been written with its additions."""
@@ -271,7 +273,12 @@ class StateLists:
             self._waiting_work.setdefault(key, _AFTER_ALL_DEPENDENTS)
 
     def _dependents(self, key: str, after: str) -> Iterator[str]:
-        """Yield the records whose rows depend on a key, in order, starting after `after`."""
+        """Return the records whose rows depend on a key, in order, starting after `after`."""
+        # Any export can get an objection for ever, so a row for that dependency would be kept for each.
+        export = [DECLARED + key.removeprefix(_OBJECTIONS)] if key.startswith(_OBJECTIONS) else []
+        return merge((each for each in export if each > after), self._stored_dependents(key, after))
+
+    def _stored_dependents(self, key: str, after: str) -> Iterator[str]:
         # Other records read only a declaration's declarant, which never changes. Each truck of a lot rewrites the rest.
         if _family(key) in self._tracked_families and not key.startswith(DECLARED):
             prefix = DEPENDENCY + key.encode() + NUL

@@ -159,7 +159,7 @@ def test_the_systems_cas_are_trusted_and_no_others(tmp_path, monkeypatch):
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(certificate, key)
     with serving(200, {}, body=b"ours", tls=tls) as (endpoint, _):
-        with bucket_at(endpoint) as blobs, pytest.raises(StorageUnavailable, match="SSLError"):
+        with bucket_at(endpoint) as blobs, pytest.raises(StorageUnavailable, match="CERTIFICATE_VERIFY_FAILED"):
             blobs.identity()
         monkeypatch.setenv("SSL_CERT_FILE", str(certificate))  # where OpenSSL finds the system's CAs
         with bucket_at(endpoint) as blobs:

@@ -15,6 +15,7 @@ from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots.checks import routine_obstacle, verdict
 from tests.support.lots.lot import number
 from tests.support.lots.mishaps import BREAKDOWN, HEALTH, MISHAPS, LotWithMishap, free, freeing, freeing_tasks
+from tests.support.lots.objections import refuse, turn_back
 
 FREE = "declaration.free_trucks"
 
@@ -31,18 +32,6 @@ def test_objected_goods_get_a_yes_only_under_a_new_export(count):
 
 def test_the_model_finds_the_faults_of_escort_11():
     assert broken_promises(range(len(MISHAPS)), escort=11) >= {"yes with objected goods", "an honest truck is stuck"}
-
-
-def turn_back(post, ucr, reason=HEALTH):
-    mrn = post.trip(ucr, "at_border")
-    post.do("end", KZ, mrn, {"result": "returned", **reason})
-    return mrn
-
-
-def refuse(post, ucr, mrn, serial=1):
-    post.do("declaration.declare_import", CN, ucr, {"number": number(serial)})
-    post.do("declaration.assign_import", CN, ucr, {"number": number(serial), "movements": [mrn]})
-    post.do("declaration.cancel_import", CN, ucr, {"number": number(serial), **HEALTH})
 
 
 def lot_with_return(post=None):

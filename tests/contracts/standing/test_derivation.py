@@ -4,24 +4,14 @@ from unittest.mock import Mock
 
 import pytest
 
-from comity._api.documents.certificates.builder import Contents, related_states
 from comity._contracts.standing import derivation, rows
 from comity._contracts.verdict import table
-from comity._contracts.verdict.movement import summarise_shown
-from comity._contracts.verdict.remark import verdict_of
 from tests.support.contracts.corridor import make_mrn
 from tests.support.contracts.documents import PLANTS
 from tests.support.harnesses.memory_post import AGRO, CN, KZ, STEPPE, MemoryPost, T
 from tests.support.lots.lot import number
 from tests.support.plugins.contained_errors import PlantedError
-
-
-def standings(post, mrn):
-    return related_states(post.movement(mrn), post.state, Contents.STANDINGS)
-
-
-def verdict(post, mrn):
-    return verdict_of(summarise_shown(post.movement(mrn), standings(post, mrn)).remarks)
+from tests.support.proofs.standings import standings, verdict
 
 
 def test_the_frozen_kinds_of_fact_are_those_of_the_table():

@@ -7,8 +7,6 @@ from comity._contracts.escort_views.objections import review_objections
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
 from comity.verify import audit, verify
-from tests.contracts.lots.test_objections import refuse, turn_back
-from tests.contracts.standing.test_derivation import verdict
 from tests.support.contracts.customs import colleague
 from tests.support.contracts.freight import crossing_certificate, shares
 from tests.support.harnesses.chained_post import ChainedPost
@@ -17,7 +15,8 @@ from tests.support.harnesses.memory_post import CN, GATE, KZ, WHEAT, WHY, Memory
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots import checks
 from tests.support.lots.mishaps import BREAKDOWN, HEALTH, free
-from tests.support.proofs.standings import without_rows
+from tests.support.lots.objections import refuse, turn_back
+from tests.support.proofs.standings import verdict, without_rows
 
 FINDINGS = {"kind": "laboratory", "result": "findings"}
 

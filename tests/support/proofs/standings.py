@@ -6,6 +6,8 @@ from comity._api.documents.certificates.builder import Contents, related_states
 from comity._contracts.proofs.assessment.certificate import _displays, _import_status
 from comity._contracts.proofs.certificate import TIMELINE_TAG, parse_certificate
 from comity._contracts.standing.rows import DISPLAY, STANDINGS
+from comity._contracts.verdict.movement import summarise_shown
+from comity._contracts.verdict.remark import verdict_of
 
 ROWS = (STANDINGS, DISPLAY)
 
@@ -34,3 +36,11 @@ def without_rows(certificate):
 
 def import_status(record, mrn):
     return _import_status(*_displays(record.ucr, record, mrn, {}))
+
+
+def standings(post, mrn):
+    return related_states(post.movement(mrn), post.state, Contents.STANDINGS)
+
+
+def verdict(post, mrn):
+    return verdict_of(summarise_shown(post.movement(mrn), standings(post, mrn)).remarks)

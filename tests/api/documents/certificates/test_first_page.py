@@ -109,7 +109,7 @@ def test_a_later_format_is_not_verified_unless_its_known_part_fails(tmp_path, mo
 @pytest.mark.parametrize("contract", ["escort", "declaration"])
 def test_a_retraction_is_mentioned_and_the_annex_has_the_note_and_both_signatures(contract):
     post = NamedPost()
-    first, *others = pages(post.certificate(NotedTruck(post, contract).retract().mrn))
+    first, *others = pages(post.certificate(NotedTruck(post, contract).retract().mrn, records=True))
     annex = "".join(others)
     assert bare("two officers have retracted a mistaken note") in first
     assert "weevils" in annex

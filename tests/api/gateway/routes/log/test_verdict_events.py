@@ -10,7 +10,6 @@ import pytest
 from comity._api.gateway.routes.log.events import get_events
 from comity._contracts.queries.endings import VERDICT, has_ended
 from comity.verify import verify
-from tests.contracts.lots.test_objections import refuse
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import a_moment, on_paper
 from tests.support.harnesses.both_gateways import both_gateways
@@ -21,6 +20,7 @@ from tests.support.harnesses.signed_chain import POLICY, signing_key
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.lots.checks import verdict
 from tests.support.lots.mishaps import MISHAPS, LotWithMishap, free
+from tests.support.lots.objections import refuse
 from tests.support.lots.year import Year
 
 REASON = {"reason_code": "health"}
