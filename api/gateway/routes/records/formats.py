@@ -92,7 +92,7 @@ EXAMPLE_REPORT: dict[str, Any] = {
     "escort": {},
     "problems": [
         {
-            "field": "content.containers[0]",
+            "field": "containers[0]",
             "path": "/MetaData/Declaration/GoodsShipment/Consignment/TransportEquipment/ID",
             "line": 41,
             "message": "container: character 11: expected check digit 3, got '4'",

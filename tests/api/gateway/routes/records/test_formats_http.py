@@ -145,7 +145,7 @@ async def test_a_declaration_in_xml_comes_back_as_a_payload_with_its_report(runn
     assert len(report.elements) == sum(report.fates.values())
     assert running.ledger.submissions == []
     without = await running.http.post("/v1/import", content=lodged(), headers=headers)
-    assert [problem.field for problem in ImportReport.model_validate(without.json()).problems] == ["home", "partner"]
+    assert ImportReport.model_validate(without.json()).payload == report.payload  # the sides follow from the country
 
 
 async def test_a_national_number_resolves_to_its_declaration_if_the_caller_may_see_it(running: ServedGateway) -> None:
