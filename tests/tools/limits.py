@@ -139,6 +139,7 @@ INTERNAL = """
     api.gateway.routes.network.governance api.gateway.upstream.* api.runtime.* contracts.corridors.plausibility
     contracts.escort.base.positions contracts.escort.base.records contracts.escort.record_parts
     contracts.proofs.assessment.certificate contracts.proofs.file_verifier contracts.queries.audit_figures
+    contracts.standing.rows
     api.bridge.drivers.mqtt_connection api.gateway.upstream.plates api.tables.set_aside
     api.gateway.records.scales contracts.queries.figures.carriers contracts.queries.figures.weighings
     ledger.algorithms ledger.algorithms.es256

@@ -12,7 +12,7 @@ from tests.support.gateway.fake_validator import ORIGIN
 
 
 @pytest.mark.parametrize(
-    ("steps", "escort", "is_refused"), [(("offer",), 10, True), (("offer",), 11, False), ((), 10, False)]
+    ("steps", "escort", "is_refused"), [(("offer",), 11, True), (("offer",), 12, False), ((), 11, False)]
 )
 async def test_only_a_lane_fails_the_check_on_an_outdated_ledger(running, steps, escort, is_refused):
     versions = required_versions() | {"escort": escort}
