@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from comity._api.client.static_archive import ArchiveUnreachable, log_at
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_small_file
+from comity._api.runtime.shell_commands import command
 from comity._ledger.archive.proofs import ArchiveFolder, NoTrustFile
 from comity._ledger.archive.trust import TrustSource, TrustUpdate, update_trust
 from comity._ledger.atomic_files import replace_file, write_new_file
@@ -17,7 +18,6 @@ from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.paths import is_dir
 from comity._ledger.time_format import time_text
 from comity._ledger.tlog.trust import MAX_TRUST_BYTES, TrustFile, parse_trust_file
-from comity._nodes.shell_commands import command
 
 RETRY_PAUSE_S = 0.5
 

@@ -29,6 +29,7 @@ from comity._api.runtime.backoff import Backoff
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy
 from comity._api.runtime.progress import Feedback, Progress
+from comity._api.runtime.shell_commands import command
 from comity._api.runtime.stop_signals import StopRequest
 from comity._api.runtime.trust_files import follow_membership, stale_policy_hint
 from comity._ledger.archive.export import ExportReport, checkpoint_of, export_archive
@@ -45,7 +46,6 @@ from comity._ledger.paths import exists
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.archives.state_download import fetch_states
 from comity._nodes.archives.states import add_due_state, warn_of_repairs
-from comity._nodes.shell_commands import command
 
 # While the gateway is unreachable, the pause between retries doubles up to this limit.
 MAX_PAUSE_S = 300.0

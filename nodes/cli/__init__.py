@@ -18,7 +18,6 @@ from typing import Any, Final, NoReturn
 
 import click
 
-from comity._api.runtime.failures import ProcedureError, RefusedError, UsageError
 from comity._nodes.cli.command_table import COMMAND_GROUPS, COMMANDS, FIRST_COMMANDS
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.contexts.option import ContextOption, add_context_option
@@ -28,7 +27,6 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.repeated_options import refuse_repeated_options
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
-_STATUS_OF_ERROR: Final = ((RefusedError, EXIT_FAILED), (UsageError, EXIT_USAGE), (ProcedureError, EXIT_UNAVAILABLE))
 # All extras that a command needs beyond the light install, for commands that need more than `client`.
 _EXTRAS_OF_COMMAND: Final[dict[str, str]] = {
     "bridge": "bridge",
@@ -122,15 +120,17 @@ class _LazyGroup(OrderedGroup):
         return command
 
     def invoke(self, ctx: click.Context) -> Any:
+        from comity._api.runtime.failures import ProcedureError, RefusedError, UsageError
         from comity._nodes.terminal import escaping_streams
 
+        statuses = ((RefusedError, EXIT_FAILED), (UsageError, EXIT_USAGE), (ProcedureError, EXIT_UNAVAILABLE))
         with escaping_streams():
             try:
                 return super().invoke(ctx)
             except ProcedureError as error:
                 from comity._nodes.cli.offline import stop
 
-                stop(str(error), next(status for kind, status in _STATUS_OF_ERROR if isinstance(error, kind)))
+                stop(str(error), next(status for kind, status in statuses if isinstance(error, kind)))
             except ModuleNotFoundError as error:
                 _exit_for_missing_extra(str(ctx.invoked_subcommand), error)
             except click.MissingParameter as error:

@@ -16,6 +16,7 @@ from comity._api.protocol.conditions import OUTAGES, Condition
 from comity._api.runtime.input_files import read_policy
 from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._api.runtime.payload_files import payload_of_file
+from comity._api.runtime.shell_commands import command
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -47,7 +48,6 @@ from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, stop
 from comity._nodes.cli.sending import send_all, send_one
 from comity._nodes.cli.units import TIME_MS, Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.shell_commands import command
 from comity._nodes.terminal import unfiltered
 
 if TYPE_CHECKING:

@@ -4,6 +4,7 @@ import time
 from typing import Any
 
 from comity._api.client.following import HISTORY_WAIT_S, RETRY_PAUSE_S
+from comity._api.runtime.shell_commands import command
 from comity._ledger.algorithms import EDDSA, PublicKey
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.entry import Genesis
@@ -11,7 +12,6 @@ from comity._ledger.tlog.membership import MembershipRegister, Step, StepAction,
 from comity._ledger.tlog.signed_changes import signer_key, split_change
 from comity._ledger.tlog.trust import TrustFile, parse_trust_file
 from comity._ledger.tlog.trust.signers import may_take_over, registrar_keys
-from comity._nodes.shell_commands import command
 
 # A validator compares the keys with the ledger once a second.
 _NOTICE_S = 3.0

@@ -13,6 +13,7 @@ from typing import Any, Literal
 
 from comity._api.protocol.activation import activation_obstacles, announced_releases, versions_in
 from comity._api.protocol.required_versions import missing_versions, versions_in_force
+from comity._api.runtime.shell_commands import command
 from comity._contracts.catalogue import CONTRACTS, EXAMPLES, newest_versions
 from comity._contracts.governance.changes import MAX_VERSIONS_AHEAD
 from comity._contracts.kernel.parameters import PARAMETERS
@@ -24,7 +25,6 @@ from comity._contracts.release_history import (
     versions_of,
 )
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, REQUIRED
-from comity._nodes.shell_commands import command
 
 # The last release that made validators rebuild an index, and the versions of the lists, the look-up index and the
 # Unicode tables that it brought. A test compares those with the present ones.

@@ -47,11 +47,11 @@ from collections.abc import Coroutine
 from typing import Any
 
 from comity import _consensus as consensus
+from comity._api.runtime.shell_commands import command
 from comity._ledger.errors import UnknownDurableState, WriteFailed
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._nodes.config import ValidatorConfig
-from comity._nodes.shell_commands import command
 from comity._nodes.validator.components import ValidatorComponents
 from comity._nodes.validator.environment import Environment
 from comity._nodes.validator.membership.identity import ValidatorIdentity

@@ -22,13 +22,13 @@ from comity._api.runtime.condition_metric import ConditionGauge
 from comity._api.runtime.credentials import CredentialError, check_common_name
 from comity._api.runtime.gc import freeze_gc
 from comity._api.runtime.logs import capture_python_logs, configure_logs, flush_logs
+from comity._api.runtime.shell_commands import command
 from comity._api.runtime.stop_signals import stop_signals
 from comity._contracts.catalogue import load_all_contracts
 from comity._ledger.errors import LedgerError, UnknownDurableState, WriteFailed
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.config import ConfigError, ValidatorConfig
-from comity._nodes.shell_commands import command
 from comity._nodes.validator.lifecycle import (
     EXIT_CONFIG,
     EXIT_DURABLE_STATE,

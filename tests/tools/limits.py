@@ -145,7 +145,7 @@ INTERNAL = """
     ledger.algorithms ledger.algorithms.es256
     ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.*
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
-    nodes.archives.*
+    api.protocol.validator_service nodes.archives.*
     nodes.cli.declarations.inbound nodes.cli.files.attachments
     nodes.cli.files.documents nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
     nodes.config.contexts nodes.demo.* nodes.validator.execution.* nodes.validator.finality.*

@@ -35,7 +35,7 @@ _NOT_COUNTED = [
     "comity._nodes.config",
     "comity._nodes.exit_status",
     "comity._nodes.proto",
-    "comity._nodes.shell_commands",
+    "comity._api.runtime.shell_commands",
     "comity._nodes.validator.environment",
     "comity._nodes.validator.metrics",
     "comity._nodes.validator.monitoring",

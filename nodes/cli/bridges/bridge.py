@@ -209,7 +209,7 @@ def made_up(file: Path, recording: Path, movements: tuple[str, ...], minutes: fl
 
     The messages are VDA 5050. `comity bridge play` plays the recording.
     """
-    from comity._api.bridge.fleet.recording_files import write_synthetic_recording
+    from comity._api.bridge.fleet_recordings import write_synthetic_recording
     from comity._contracts.kernel.identifiers import parse_mrn
     from comity._nodes.cli.offline import canonical_identifier
     from comity._nodes.config.bridge import load_fleet_config
@@ -236,7 +236,7 @@ def play(file: Path, recording: Path, speed: float) -> None:
     With --speed 10, ten minutes of the recording take one minute. The timestamps are shifted so that the last message
     has the current time.
     """
-    from comity._api.bridge.fleet.recording_files import play_recording
+    from comity._api.bridge.fleet_recordings import play_recording
     from comity._nodes.config.bridge import load_fleet_config
 
     config = _load_config(load_fleet_config, file)
@@ -258,7 +258,7 @@ def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None
     Each message is written to disk before it is acknowledged to the broker, and each statement is resent until it is
     final. After a restart, the bridge resumes in order with the messages that the broker has queued.
     """
-    from comity._api.bridge.fleet.service import dry_run_fleet, run_fleet
+    from comity._api.bridge.fleet_runner import dry_run_fleet, run_fleet
     from comity._nodes.config.bridge import load_fleet_config
 
     config = _load_config(load_fleet_config, file)

@@ -14,6 +14,7 @@ import click
 from comity._api.runtime.input_files import read_pem, read_policy, read_small_file
 from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._api.runtime.payload_files import payload_of_file
+from comity._api.runtime.shell_commands import command
 from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
@@ -37,7 +38,6 @@ from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client

@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.shell_commands import command
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.safe_text import printable_line
@@ -17,7 +18,6 @@ from comity._nodes.cli.offline import canonical_identifier, policy_option, read_
 from comity._nodes.cli.proofs.verify import report
 from comity._nodes.cli.units import Quantity, time_ms
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 QR_SCALE = 6
 _SEEN_OPTIONS = "--vehicle, --container or --no-containers, and --seal or --no-seals"

@@ -13,6 +13,7 @@ import click
 
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.output_files import write_new
+from comity._api.runtime.shell_commands import command
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists, is_dir, matching
 from comity._ledger.safe_text import printable_line
@@ -20,7 +21,6 @@ from comity._nodes.cli.connection import gateway_option, open_client, signer_opt
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._ledger.evidence.bundle import Evidence, SignedHead

@@ -5,13 +5,13 @@ from pathlib import Path
 import click
 
 from comity._api.runtime.output_files import write_new
+from comity._api.runtime.shell_commands import command
 from comity._contracts.kernel.identifiers import parse_mrn, parse_participant_id, parse_ucr
 from comity._contracts.official_documents.ids import parse_document_id
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.offline import canonical_identifier
-from comity._nodes.shell_commands import command
 
 COLLECTIONS = {
     "declaration": "declarations",

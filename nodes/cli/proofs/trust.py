@@ -8,13 +8,13 @@ import click
 
 from comity._api.runtime.input_files import read_genesis
 from comity._api.runtime.output_files import write_new
+from comity._api.runtime.shell_commands import command
 from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import majority_option, stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._ledger.tlog.trust import TrustFile

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.runtime.input_files import MAX_SMALL_FILE_BYTES, read_policy, read_small_file
+from comity._api.runtime.shell_commands import command
 from comity._api.runtime.trust_files import has_advice, stale_policy_hint
 from comity._contracts.proofs.sibling_statement import sibling_statement
 from comity._ledger.paths import exists, is_dir, is_file
@@ -23,7 +24,6 @@ from comity._ledger.time_format import time_text
 from comity._nodes.cli.offline import MISSING_SIGNER_CODES, read_scanned, stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._contracts.proofs.file_verifier import FileKind

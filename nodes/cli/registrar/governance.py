@@ -36,6 +36,7 @@ from comity._api.client.planning import corridor_in_force
 from comity._api.documents.key_files import read_public_key
 from comity._api.runtime.input_files import read_genesis, read_policy, read_small_file
 from comity._api.runtime.output_files import write_new
+from comity._api.runtime.shell_commands import command
 from comity._ledger.binding import is_bound_elsewhere
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
@@ -63,7 +64,6 @@ from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED
 from comity._nodes.registrar.proposed_changes import membership_signature, proposed_changes
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._nodes.shell_commands import command
+from comity._api.runtime.shell_commands import command
 
 if TYPE_CHECKING:
     pass

@@ -28,6 +28,7 @@ from click.core import ParameterSource
 
 from comity._api.runtime.output_files import write_new
 from comity._api.runtime.proxies import is_loopback
+from comity._api.runtime.shell_commands import command
 from comity._ledger.atomic_files import replace_file
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.tlog.membership import (
@@ -49,7 +50,6 @@ from comity._nodes.registrar.membership import (
     read_held_trust,
     submit_change,
 )
-from comity._nodes.shell_commands import command
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 

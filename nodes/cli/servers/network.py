@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.shell_commands import command
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._ledger.paths import exists
@@ -24,7 +25,6 @@ from comity._nodes.cli.keys import token_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._contracts.kernel.corridor import Corridor

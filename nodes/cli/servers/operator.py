@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NoReturn
 import click
 
 from comity._api.protocol.conditions import CONDITION_TYPES
+from comity._api.runtime.shell_commands import command
 from comity._api.runtime.store_record import StoreRecord
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.paths import is_dir, is_file
@@ -17,7 +18,6 @@ from comity._nodes.cli.keys import token_option
 from comity._nodes.cli.servers.move_in import gateway_move_in
 from comity._nodes.cli.stores import check_store
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._ledger.tlog.cosignature import SubtreeCosigner

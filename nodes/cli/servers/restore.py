@@ -7,10 +7,10 @@ from pathlib import Path
 import click
 
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.shell_commands import command
 from comity._ledger.paths import is_dir
 from comity._nodes.cli.offline import policy_option, progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 _HINTS = {
     "log_signature_missing": ". If a log key was replaced after the policy file was written, make a new one with "

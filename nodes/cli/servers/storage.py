@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
+from comity._api.runtime.shell_commands import command
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import PROGRESS_S
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._nodes.validator.storage.repair import StorageReport

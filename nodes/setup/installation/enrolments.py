@@ -10,6 +10,7 @@ from comity._api.client.errors import NotFound
 from comity._api.client.sdk.blocking_connection import Connection
 from comity._api.protocol.conditions import Condition
 from comity._api.protocol.required_versions import versions_in_force
+from comity._api.runtime.shell_commands import command
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.schema import PayloadError
@@ -22,7 +23,6 @@ from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation
-from comity._nodes.shell_commands import command
 
 REASON = "as in the installation's file"
 _QUESTIONS = {

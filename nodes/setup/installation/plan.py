@@ -43,6 +43,7 @@ import tomlkit
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.protocol.required_versions import missing_versions, refusal_text
+from comity._api.runtime.shell_commands import command
 from comity._api.runtime.store_record import RECORDS
 from comity._contracts.catalogue import MANDATORY_CONTRACTS
 from comity._contracts.corridors.in_force import corridor_of
@@ -68,7 +69,6 @@ from comity._nodes.setup.installation.settings import (
 from comity._nodes.setup.provisioning.document_exchange import parse_sources
 from comity._nodes.setup.provisioning.founding import has_other_gateways, make_part
 from comity._nodes.setup.provisioning.rehearsal_network import check_authority, load_network
-from comity._nodes.shell_commands import command
 
 _ROLES = {"gateways": "auditor", "lanes": "terminal", "connectors": "customs.system"}
 _NOT_CARRIED = ("data", "attachments", RECORDS)

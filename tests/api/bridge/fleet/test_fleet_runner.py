@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from comity._api.bridge.fleet.inbox import Inbox, ProcessedMessage
-from comity._api.bridge.fleet.service import INBOX, reserve_low_descriptors
+from comity._api.bridge.fleet_runner import INBOX, reserve_low_descriptors
 from comity._contracts.escort.telemetry import check_batch, parse_telemetry
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.bridges.bridge import _BridgeOutput

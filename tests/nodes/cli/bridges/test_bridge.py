@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from comity._api.bridge.fleet import recording
-from comity._api.bridge.fleet.recording_files import write_synthetic_recording
+from comity._api.bridge.fleet_recordings import write_synthetic_recording
 from comity._nodes.cli.bridges.bridge import _BridgeOutput
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 from comity._nodes.terminal import escaping_streams
