@@ -17,7 +17,7 @@ on each declaration, by its UCR.
 """
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -27,7 +27,7 @@ from comity._api.documents.attachments.holds import MAX_HOLDS, HoldStatement, pa
 from comity._api.documents.attachments.kinds import TELEMETRY, references_of
 from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.audiences import OWN_OFFICERS_AND_REGISTRARS
-from comity._api.gateway.access.viewers import RECORDS_PER_QUERY, Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.references import FileReferences, require_store
@@ -38,9 +38,8 @@ from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
-from comity._contracts.catalogue import read_record
-from comity._contracts.declaration.record import Declaration, declaration_key
-from comity._contracts.escort.record import Movement, movement_key
+from comity._contracts.declaration.record import declaration_key
+from comity._contracts.escort.record import movement_key
 from comity._contracts.registry.record import participant_key
 from comity._ledger.errors import Malformed, Untrue
 from comity._ledger.statement import is_participant_id
@@ -152,7 +151,7 @@ class LegalHolds(SignedRequests):
             held = parse_hold(kept.signed).statement.sub
             subjects.setdefault(held, held)
             if is_participant_id(held):
-                async for each in self._subjects_of_participant(held):
+                async for each in self._references.subjects_of_participant(held):
                     subjects.setdefault(each, held)
         named: dict[bytes, str] = {}
         async with self.changing:
@@ -161,32 +160,6 @@ class LegalHolds(SignedRequests):
                 for sha256 in await self._referenced_hashes(subject):
                     named.setdefault(sha256, held)
         return HoldCoverage(subjects, named)
-
-    async def _subjects_of_participant(self, participant: str) -> AsyncIterator[str]:
-        """Yield the declarations that a participant lodged and the movements that it drove."""
-        after = b""
-        while True:
-            reply = await self._pool.find("participant", participant, after, RECORDS_PER_QUERY)
-            if reply.set_aside.unnamed:
-                raise Problem("index_incomplete", "too many records are set aside to tell what a hold covers")
-            # A record that the index lacks may be this participant's too.
-            keys = [*(each.key for each in reply.found), *reply.set_aside.keys]
-            raw = await self._pool.records(keys) if keys else {}
-            for key, value in raw.items():
-                name, _, subject = key.partition("/")
-                record = read_record(name, value)[1]
-                if isinstance(record, Declaration):
-                    own = record.declarant == participant
-                else:
-                    own = isinstance(record, Movement) and participant in (
-                        record.truck,
-                        *(truck for truck, _ in record.former_trucks),
-                    )
-                if own:
-                    yield subject
-            if not reply.found or not reply.more:
-                return
-            after = reply.found[-1].position
 
     async def _referenced_hashes(self, subject: str) -> set[bytes]:
         """Return the file hashes in the statements about a subject, reading only new log entries."""

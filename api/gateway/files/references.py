@@ -1,14 +1,18 @@
-"""Finds the statements that refer to a file, and the subject that the file belongs to."""
+"""Finds the statements that refer to a file, the subject that the file belongs to, and a participant's subjects."""
 
 from collections.abc import AsyncIterator
 from contextlib import suppress
 
 from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, GOODS
+from comity._api.gateway.access.viewers import RECORDS_PER_QUERY
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
+from comity._contracts.catalogue import read_record
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.escort.record import Movement
 from comity._contracts.queries.mentions import BATCH
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import Statement, parse_statement
@@ -40,6 +44,34 @@ class FileReferences:
             if not reply.entries or reply.next <= first:
                 return
             first = reply.next
+
+    async def subjects_of_participant(self, participant: str) -> AsyncIterator[str]:
+        """Yield the declarations that a participant lodged and the movements that it drove. Erasures and legal
+        holds reach the same ones.
+        """
+        after = b""
+        while True:
+            reply = await self._pool.find("participant", participant, after, RECORDS_PER_QUERY)
+            if reply.set_aside.unnamed:
+                raise Problem("index_incomplete", "too many records are set aside to tell whose they are")
+            # A record that the index lacks may be this participant's too.
+            keys = [*(each.key for each in reply.found), *reply.set_aside.keys]
+            raw = await self._pool.records(keys) if keys else {}
+            for key, value in raw.items():
+                name, _, subject = key.partition("/")
+                record = read_record(name, value)[1]
+                if isinstance(record, Declaration):
+                    own = record.declarant == participant
+                else:
+                    own = isinstance(record, Movement) and participant in (
+                        record.truck,
+                        *(truck for truck, _ in record.former_trucks),
+                    )
+                if own:
+                    yield subject
+            if not reply.found or not reply.more:
+                return
+            after = reply.found[-1].position
 
     async def first_subject(self, sha256: bytes) -> str | None:
         """Return the subject whose statement first named a file, or None if no statement did."""
