@@ -1,9 +1,11 @@
 """The blocking form of `api/client/operations.py`. `make generate` writes this file; do not edit it."""
 
+import base64
 import json
 import secrets
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
+from urllib.parse import urlencode
 
 import httpx
 
@@ -24,7 +26,7 @@ from comity._api.client.exchange import (
     StatementRecord,
     Unreachable,
 )
-from comity._api.client.httpx_transport import no_reply_of, reply_of, stream_timeout, too_large
+from comity._api.client.httpx_transport import no_reply_of, reply_of, slow_request_timeout, stream_timeout, too_large
 from comity._api.client.ledger_discovery import STATUS_REQUEST, discovery_error
 from comity._api.client.request_driver import RequestDriver
 from comity._api.client.responses import StreamedTripEvent, member
@@ -63,9 +65,10 @@ class Operations:
     def _send_once(self, request: Request) -> Reply | NoReply:
         check_deadline()
         content = request.content or None
+        timeout = slow_request_timeout() if request.is_slow else self._http.timeout
         try:
             with self._http.stream(
-                request.method, request.path, headers=self._driver.headers(request), content=content
+                request.method, request.path, headers=self._driver.headers(request), content=content, timeout=timeout
             ) as response:
                 return read_reply(response)
         except httpx.HTTPError as error:
@@ -476,6 +479,20 @@ class Operations:
         With `absent`, the deletion is recorded even if the gateway does not have the file. Never retried.
         """
         self._run(self._driver.delete_attachment(sha256, absent))
+
+    def erasure_plan(self, subject: str) -> dict[str, Any]:
+        """Return the files that an erasure would delete, and the legal holds against it. For customs and auditors."""
+        return self._slow_request("GET", f"/v1/erasures/plan?{urlencode({'about': subject})}")
+
+    def carry_out_erasure(self, statements: Sequence[bytes]) -> dict[str, Any]:
+        """Have a plan's files deleted, given the signed `erasure.done` statements. Check the result's `state`."""
+        body = json.dumps({"statements": [base64.b64encode(each).decode() for each in statements]})
+        return self._slow_request("POST", "/v1/erasures/carry-out", body.encode())
+
+    def _slow_request(self, method: str, path: str, body: bytes = b"") -> dict[str, Any]:
+        headers = {"content-type": "application/json"} if body else {}
+        request = Request(method, path, headers, body, authenticated=True, is_slow=True)
+        return exchange.json_of(self._run(exchange.exchange(request, self._driver.retry, self._driver._rng)))
 
     def put_erasure(self, raw: bytes) -> bool:
         """Submit a signed erasure request, or the response to one. Return False if the gateway already had it."""

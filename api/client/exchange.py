@@ -106,13 +106,14 @@ _SPLIT_SEQUENCE_CODES = ("empty_body", "too_many")
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """One HTTP request. If it is `authenticated`, the driver adds a token."""
+    """One HTTP request. If it is `authenticated`, the driver adds a token. One that `is_slow` may take minutes."""
 
     method: str
     path: str
     headers: Mapping[str, str] = field(default_factory=dict)
     content: bytes = b""
     authenticated: bool = False
+    is_slow: bool = False
 
 
 @dataclass(frozen=True, slots=True)

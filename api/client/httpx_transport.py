@@ -8,12 +8,17 @@ from comity._api.client import exchange
 from comity._api.client.exchange import NoReply, Reply, UnexpectedAnswer, Unreachable
 
 REQUEST_TIMEOUT_S = 75.0
+SLOW_REQUEST_TIMEOUT_S = 3_600.0
 CONNECT_TIMEOUT_S = 5.0
 EVENTS_SILENCE_MAX_S = 60.0
 
 
 def request_timeout() -> httpx.Timeout:
     return httpx.Timeout(REQUEST_TIMEOUT_S, connect=CONNECT_TIMEOUT_S)
+
+
+def slow_request_timeout() -> httpx.Timeout:
+    return httpx.Timeout(SLOW_REQUEST_TIMEOUT_S, connect=CONNECT_TIMEOUT_S)
 
 
 def stream_timeout() -> httpx.Timeout:

@@ -1,9 +1,11 @@
 """The operations of the HTTP clients. `make generate` derives `blocking_operations` from this module."""
 
+import base64
 import json
 import secrets
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from typing import Any
+from urllib.parse import urlencode
 
 import httpx
 
@@ -24,7 +26,7 @@ from comity._api.client.exchange import (
     StatementRecord,
     Unreachable,
 )
-from comity._api.client.httpx_transport import no_reply_of, reply_of, stream_timeout, too_large
+from comity._api.client.httpx_transport import no_reply_of, reply_of, slow_request_timeout, stream_timeout, too_large
 from comity._api.client.ledger_discovery import STATUS_REQUEST, discovery_error
 from comity._api.client.request_driver import RequestDriver
 from comity._api.client.responses import StreamedTripEvent, member
@@ -63,9 +65,10 @@ class AsyncOperations:
     async def _send_once(self, request: Request) -> Reply | NoReply:
         check_deadline()
         content = request.content or None
+        timeout = slow_request_timeout() if request.is_slow else self._http.timeout
         try:
             async with self._http.stream(
-                request.method, request.path, headers=self._driver.headers(request), content=content
+                request.method, request.path, headers=self._driver.headers(request), content=content, timeout=timeout
             ) as response:
                 return await read_reply(response)
         except httpx.HTTPError as error:
@@ -478,6 +481,20 @@ class AsyncOperations:
         With `absent`, the deletion is recorded even if the gateway does not have the file. Never retried.
         """
         await self._run(self._driver.delete_attachment(sha256, absent))
+
+    async def erasure_plan(self, subject: str) -> dict[str, Any]:
+        """Return the files that an erasure would delete, and the legal holds against it. For customs and auditors."""
+        return await self._slow_request("GET", f"/v1/erasures/plan?{urlencode({'about': subject})}")
+
+    async def carry_out_erasure(self, statements: Sequence[bytes]) -> dict[str, Any]:
+        """Have a plan's files deleted, given the signed `erasure.done` statements. Check the result's `state`."""
+        body = json.dumps({"statements": [base64.b64encode(each).decode() for each in statements]})
+        return await self._slow_request("POST", "/v1/erasures/carry-out", body.encode())
+
+    async def _slow_request(self, method: str, path: str, body: bytes = b"") -> dict[str, Any]:
+        headers = {"content-type": "application/json"} if body else {}
+        request = Request(method, path, headers, body, authenticated=True, is_slow=True)
+        return exchange.json_of(await self._run(exchange.exchange(request, self._driver.retry, self._driver._rng)))
 
     async def put_erasure(self, raw: bytes) -> bool:
         """Submit a signed erasure request, or the response to one. Return False if the gateway already had it."""

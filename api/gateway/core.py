@@ -35,6 +35,7 @@ from comity._api.gateway.enrolments import EnrolmentQueue
 from comity._api.gateway.expiry import ExpiryTime, file_expiries
 from comity._api.gateway.files.backup import pause_if_holds_are_lost
 from comity._api.gateway.files.copying import AttachmentCopier
+from comity._api.gateway.files.erasing import Eraser
 from comity._api.gateway.files.erasures import ErasureRequests
 from comity._api.gateway.files.legal_holds import LegalHolds
 from comity._api.gateway.files.notices import NoticeStore
@@ -186,6 +187,7 @@ class Gateway:
         self.attaching = AttachmentService(
             store, authority=config.authority, pool=pool, access=access, holds=self.holding, copier=self.copier
         )
+        self.eraser = Eraser(pool, self.attaching, self.holding, self.erasing)
         self.opener = SealedDataOpener(
             config, pool=pool, access=access, attachments=self.attaching, openings=self.metrics.openings
         )

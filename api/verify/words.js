@@ -599,7 +599,6 @@ export const WORDS = {
   "erasure.remains": ["Only files are deleted. Ledger entries are permanent: numbers, masses and all other open fields remain.", "Записи реестра остаются навсегда: номера, вес и всё, что не было скрыто. Удаляются только файлы.", "Тізілімдегі жазбалар мәңгі қалады: нөмірлер, салмақ және жасырылмағанның бәрі. Тек файлдар жойылады.", "账本中的记录将永久保留：编号、重量及所有未隐藏的内容。仅删除文件。"],
   "erasure.do": ["Delete files permanently ({n})", "Удалить файлы навсегда ({n})", "Мүлде жою: {n}", "永久删除文件（{n}个）"],
   "erasure.sure": ["Delete these files ({n}) permanently? This cannot be undone.", "Удалить эти файлы навсегда ({n})? Восстановить их не сможет никто.", "Бұл файлдарды мүлде жою керек пе ({n})? Оларды ешкім қалпына келтіре алмайды.", "永久删除这些文件（{n} 个）？任何人都无法恢复。"],
-  "erasure.progress": ["Deleted {n} of {all}", "Удалено {n} из {all}", "Жойылды: {all} ішінен {n}", "已删除 {n}/{all}"],
   "keys.asked": ["Enrolment requests", "Просят подключения", "Қосуды сұрайды", "申请登记"],
   "keys.compare": ["Before you enrol the key, compare these digits with its owner, in person or by telephone.", "Сверьте цифры с человеком лично или по телефону. Только потом подключайте.", "Сандарды адаммен бетпе-бет немесе телефон арқылы салыстырыңыз. Содан кейін ғана қосыңыз.", "请当面或通过电话与本人核对数字，然后再登记。"],
   "keys.name": ["Name that others see", "Название, которое видят другие", "Басқаларға көрінетін атау", "对外显示的名称"],

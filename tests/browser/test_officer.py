@@ -368,9 +368,9 @@ def test_an_officer_refuses_an_erasure_and_later_carries_it_out(computers, corri
             assert client.attachments_about(trip.mrn) == files, "nothing goes before the review"
             page.click("[data-sign]")
 
-        page.click("main summary")
-        page.fill("[name=reason]", "Kept for order 12")
-        page.click("[data-review]")
+        page.click("#refuse summary")
+        page.fill("#refuse [name=reason]", "Kept for order 12")
+        page.click("#refuse [data-review]")
         sign_after_seeing("Kept for order 12")
         expect(page.locator("#history")).to_contain_text("not erased: Kept for order 12")
         assert not next(iter(client.erasures(trip.mrn)))["open"]

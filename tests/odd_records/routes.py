@@ -38,6 +38,7 @@ NOT_ASKED = {
     "they read the gateway's files": (
         *("/v1/attachments", "/v1/deletions", "/v1/wanted-attachments", "/v1/erasures", "/v1/holds", "/v1/openings"),
         *("/v1/declarations/{ucr}/documents", "/v1/declarations/{ucr}/content", "/v1/documents/{id}/files"),
+        "/v1/erasures/plan",
     ),
     "validators sign the answer, so the reader of passes builds its facts itself": ("/v1/movements/{mrn}/pass",),
     "it needs a recall, which `test_one_error_costs_one_record` makes": ("/v1/recalls",),

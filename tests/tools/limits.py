@@ -84,7 +84,7 @@ SUBJECTS: dict[str, str] = {
     "attachments in transfer": "api.gateway.files.service api.gateway.files.upload_parts",
     "erasures and legal holds": "api.documents.attachments.erasure api.documents.attachments.holds"
     " api.documents.attachments.off_ledger"
-    " api.gateway.files.erasures",
+    " api.gateway.files.erasures api.gateway.files.erasing",
     "file to import": "api.documents.formats.interface api.documents.formats.model api.documents.formats.codes"
     " api.gateway.routes.records.formats"
     " nodes.cli.declarations.imports",

@@ -26,7 +26,7 @@ const cache = new Map();
 /** @type {Map<string, Promise<unknown>>} the latest load of each key, while it runs */
 const loading = new Map();
 let owner = "";
-// Counts changes of user, so that a late answer to an earlier one is not kept.
+// Counts how often all data was dropped, so that a late answer from before is not kept.
 let generation = 0;
 let loadCount = 0;
 
@@ -47,12 +47,17 @@ export function reportStale(source, loaded_ms) {
   if (oldest_ms !== staleSince.value) staleSince.set(oldest_ms);
 }
 
-session.subscribe((state) => {
-  if (owner === readerOf(state)) return;
-  owner = readerOf(state);
+/** Drop all that was loaded, and what is on its way. A screen that is open shows its data until its next refresh. */
+export function forgetAll() {
   generation += 1;
   cache.clear();
   loading.clear();
+}
+
+session.subscribe((state) => {
+  if (owner === readerOf(state)) return;
+  owner = readerOf(state);
+  forgetAll();
 });
 // A load that began before a statement was recorded may not show it, so nobody joins it.
 progress.subscribe(() => loading.clear());

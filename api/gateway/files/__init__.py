@@ -2,6 +2,6 @@
 
 Guarantees: an accepted file is on disk. Nothing that a legal hold covers is deleted.
 
-`copying` and `comity attachment mirror` fetch another gateway's files, and `pushing` sends files to one that
-cannot fetch them.
+`erasing` says what an erasure deletes. `copying` and `comity attachment mirror` fetch another gateway's files, and
+`pushing` sends files to one that cannot fetch them.
 """

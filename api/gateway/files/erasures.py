@@ -6,19 +6,19 @@ read both.
 
 Guarantees: a response that reports files as deleted is accepted only if they are deleted at this gateway.
 
-This module deletes nothing itself.
+`api.gateway.files.erasing` deletes the files.
 """
 
 from contextlib import suppress
 from typing import Any
 
-from comity._api.documents.attachments.erasure import parse_erasure
+from comity._api.documents.attachments.erasure import Erasure, parse_erasure
 from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.audiences import OFFICERS_AND_REGISTRARS
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.config import GatewayConfig
-from comity._api.gateway.files.legal_holds import LegalHolds
+from comity._api.gateway.files.legal_holds import LegalHolds, refuse_if_held
 from comity._api.gateway.files.references import require_store
 from comity._api.gateway.files.signed_records import StoredRequest
 from comity._api.gateway.files.signed_requests import SignedRequests, signed_view
@@ -56,22 +56,28 @@ class ErasureRequests(SignedRequests):
                 self._open = self._records.open_requests()
         return self._open
 
-    async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
-        """Validate and store a signed erasure request or response."""
+    async def verify(self, principal: Principal, raw: bytes) -> Erasure:
+        """Parse a request or response that the caller has signed, and may submit here."""
         OFFICERS_AND_REGISTRARS.require(principal, self._authority)
-        records = self.records
+        require_store(self._store)
         try:
             erasure = parse_erasure(raw)
             await self.check_signer(principal, erasure.statement)
         except (Malformed, Untrue) as error:
             raise Problem("bad_erasure", str(error)) from error
-        statement, own = erasure.statement, self._authority
+        own = self._authority
         if erasure.authority != own:
             raise Problem("bad_erasure", f"authority: expected {own}, whose gateway this is, got {erasure.authority}")
         if erasure.answers and principal.authority != own:
             raise Problem("not_found")
+        return erasure
+
+    async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
+        """Validate and store a signed erasure request or response."""
+        erasure = await self.verify(principal, raw)
+        statement, records = erasure.statement, self.records
         if erasure.erased is not None:
-            await self._holds.check_not_held(statement.sub)
+            refuse_if_held(await self._holds.in_force(statement.sub))
             await self._check_done(erasure.erased)
 
         def check_open_requests() -> None:

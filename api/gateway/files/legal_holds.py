@@ -1,6 +1,6 @@
 """Legal holds at the gateway: files about a subject under a hold neither expire nor can be deleted.
 
-Guarantees: a hold covers the files that `comity erase` would find for its subject, including files that arrive later.
+Guarantees: a hold covers the files that an erasure would find for its subject, including files that arrive later.
 The gateway recomputes this before every deletion, and deletes nothing if it cannot.
 
 A deletion is recorded only if the holds are still those that it was checked against, so a hold that any gateway of a
@@ -38,9 +38,6 @@ from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
-from comity._contracts.declaration.record import declaration_key
-from comity._contracts.escort.record import movement_key
-from comity._contracts.registry.record import participant_key
 from comity._ledger.errors import Malformed, Untrue
 from comity._ledger.statement import is_participant_id
 from comity._ledger.time_format import DAY, time_text
@@ -51,15 +48,17 @@ _MAX_ATTEMPTS = 5
 
 @dataclass(frozen=True, slots=True)
 class HoldCoverage:
-    """The subjects and files that active legal holds cover. Each value is the subject of the covering hold."""
+    """The subjects and files that active legal holds cover. Each value has the subjects of the covering holds."""
 
-    subjects: Mapping[str, str]
-    named: Mapping[bytes, str]  # attachments that statements about these subjects refer to
+    subjects: Mapping[str, set[str]]
+    named: Mapping[bytes, set[str]]  # attachments that statements about these subjects refer to
 
-    def by(self, sha256: bytes, about: Iterable[str]) -> str | None:
-        """Return the subject of the hold that covers a file, or None. `about` lists the file's subjects and sender."""
-        found = self.named.get(sha256)
-        return found or next((self.subjects[each] for each in about if each in self.subjects), None)
+    def of_subjects(self, subjects: Iterable[str]) -> set[str]:
+        return {held for each in subjects for held in self.subjects.get(each, ())}
+
+    def of_file(self, sha256: bytes, about: Iterable[str]) -> set[str]:
+        """Return the subjects of the holds that cover a file. `about` lists the file's subjects and sender."""
+        return self.named.get(sha256, set()) | self.of_subjects(about)
 
 
 @dataclass(slots=True)
@@ -135,8 +134,7 @@ class LegalHolds(SignedRequests):
 
     async def _is_known(self, subject: str) -> bool:
         """Return whether the subject has a record, or has files of a declaration that was never lodged."""
-        keys = [declaration_key(subject), movement_key(subject), participant_key(subject)]
-        if await self._pool.records(keys):
+        if await self._references.has_record(subject):
             return True
         return bool(await in_storage_thread(require_store(self._store).about, subject))
 
@@ -146,19 +144,18 @@ class LegalHolds(SignedRequests):
 
     async def held(self) -> HoldCoverage:
         """Return what the active holds cover. Raises Problem if the validators cannot be queried."""
-        subjects: dict[str, str] = {}
-        for kept in await self.in_force():
-            held = parse_hold(kept.signed).statement.sub
-            subjects.setdefault(held, held)
+        subjects: dict[str, set[str]] = {}
+        for held in {parse_hold(kept.signed).statement.sub for kept in await self.in_force()}:
+            subjects.setdefault(held, set()).add(held)
             if is_participant_id(held):
                 async for each in self._references.subjects_of_participant(held):
-                    subjects.setdefault(each, held)
-        named: dict[bytes, str] = {}
+                    subjects.setdefault(each, set()).add(held)
+        named: dict[bytes, set[str]] = {}
         async with self.changing:
             self._named = {subject: self._named.get(subject, _ReferencedHashes()) for subject in subjects}
-            for subject, held in subjects.items():
+            for subject, holders in subjects.items():
                 for sha256 in await self._referenced_hashes(subject):
-                    named.setdefault(sha256, held)
+                    named.setdefault(sha256, set()).update(holders)
         return HoldCoverage(subjects, named)
 
     async def _referenced_hashes(self, subject: str) -> set[bytes]:
@@ -172,21 +169,20 @@ class LegalHolds(SignedRequests):
             named.next = index + 1
         return named.hashes
 
-    async def check_file_not_held(self, sha256: bytes) -> None:
-        """Raise Problem("held") if a legal hold covers an attachment. Call this inside `decide`."""
-        held = await self.held()
-        about = await in_storage_thread(require_store(self._store).whose, sha256)
-        subject = held.by(sha256, about)
-        if subject is not None:
-            await self.check_not_held(subject)
+    async def covering(self, subjects: Iterable[str], files: Iterable[bytes]) -> list[StoredRequest]:
+        """Return the holds that cover any of the subjects or files. Before a deletion, call this inside `decide`."""
+        coverage, store = await self.held(), require_store(self._store)
+        held = coverage.of_subjects(subjects)
+        for sha256 in files if coverage.subjects else ():
+            held |= coverage.of_file(sha256, await in_storage_thread(store.whose, sha256))
+        return [each for each in await self.in_force() if parse_hold(each.signed).statement.sub in held]
 
-    async def check_not_held(self, subject: str) -> None:
-        """Raise Problem("held") if this exact subject is under a legal hold, with who placed it, when and why."""
-        in_force = await self.in_force(subject)
-        if in_force:
-            hold = parse_hold(in_force[0].signed)
-            day = time_text(in_force[0].at_s, DAY)
-            raise Problem("held", f"{subject} is held since {day} by {hold.statement.iss}: {hold.reason}")
+
+def refuse_if_held(holds: Iterable[StoredRequest]) -> None:
+    """Raise Problem("held") for the first of these holds, with who placed it, when and why."""
+    for kept in holds:
+        hold, day = parse_hold(kept.signed), time_text(kept.at_s, DAY)
+        raise Problem("held", f"{hold.statement.sub} is held since {day} by {hold.statement.iss}: {hold.reason}")
 
 
 def hold_view(kept: StoredRequest) -> dict[str, Any]:

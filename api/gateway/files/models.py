@@ -25,7 +25,7 @@ class AttachmentAbout(Model):
     )
     state: Literal["kept", "damaged", "deleted", "absent"]
     on_ledger: bool = Field(description="A final statement about the subject names it.")
-    about: str | None = Field(None, description="With `related`: the subject that the file belongs to.")
+    about: str | None = Field(None, description="With `related`, and in a plan: the subject that the file belongs to.")
 
 
 class AttachmentsAbout(Model):
@@ -171,6 +171,35 @@ class HoldPage(Model):
 
     holds: list[HoldDocument]
     next: str | None
+
+
+class ErasurePlan(Model):
+    """What an erasure would delete at this gateway, and what stands against it."""
+
+    subject: str
+    known: bool = Field(description="False if the subject has no record, file or request, as after a typing mistake.")
+    subjects: list[str] = Field(description="A participant's declarations and movements, and then the subject itself.")
+    files: list[AttachmentAbout] = Field(description="Sign the hashes of all these, also of those that are deleted.")
+    related: list[AttachmentAbout] = Field(description="Files of official documents and movements, which remain.")
+    holds: list[HoldDocument] = Field(description="The legal holds that cover any of the subjects or files.")
+    recorded: list[Hex32] = Field(description="If nothing is left to delete, record or answer: the ids of the records.")
+
+
+class ErasureRecords(Model):
+    """The signed record of an erasure."""
+
+    statements: list[str] = Field(min_length=1, description="Statements of the kind `erasure.done`, base64.")
+
+
+class ErasureResult(Model):
+    """How far an erasure has got."""
+
+    state: Literal["erased", "held", "changed", "interrupted"]
+    deleted: list[Hex32] = Field(description="The signed files that are deleted, now or earlier.")
+    in_doubt: list[Hex32] = Field(description="A file whose deletion was interrupted. It may be gone.")
+    recorded: list[Hex32] = Field(description="The ids of the statements that the gateway has stored.")
+    holds: list[HoldDocument] = Field(description="For `held`: the legal holds that keep the other files.")
+    reason: str | None = Field(None, description="For `interrupted`: what has failed.")
 
 
 class EnvelopeKeyDocument(Model):

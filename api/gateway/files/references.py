@@ -11,9 +11,11 @@ from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
-from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort.record import Movement
+from comity._contracts.declaration.record import Declaration, declaration_key
+from comity._contracts.escort.record import Movement, movement_key
+from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.mentions import BATCH
+from comity._contracts.registry.record import participant_key
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import Statement, parse_statement
 
@@ -72,6 +74,16 @@ class FileReferences:
             if not reply.found or not reply.more:
                 return
             after = reply.found[-1].position
+
+    async def has_record(self, subject: str) -> bool:
+        """Return whether the ledger has a declaration, movement, participant or official document with this id."""
+        keys = [
+            declaration_key(subject),
+            movement_key(subject),
+            participant_key(subject),
+            OfficialDocument.key(subject),
+        ]
+        return bool(await self._pool.records(keys))
 
     async def first_subject(self, sha256: bytes) -> str | None:
         """Return the subject whose statement first named a file, or None if no statement did."""

@@ -34,7 +34,7 @@ from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.audiences import OWN_OFFICERS_AND_REGISTRARS
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.files.copying import AttachmentCopier
-from comity._api.gateway.files.legal_holds import LegalHolds
+from comity._api.gateway.files.legal_holds import LegalHolds, refuse_if_held
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.references import FileReferences, require_store
 from comity._api.gateway.files.storage.file_format import AttachmentInfo
@@ -128,7 +128,7 @@ class AttachmentService:
             return await asyncio.to_thread(  # without a time limit: many files may be due
                 store.sweep,
                 agreed_s,
-                lambda sha256: held.by(sha256, store.whose(sha256)) is not None,
+                lambda sha256: bool(held.of_file(sha256, store.whose(sha256))),
                 guard=partial(holds.records.unchanged, version),
             )
 
@@ -364,7 +364,7 @@ class AttachmentService:
         return await self._references.first_subject(sha256) is not None
 
     async def about(self, principal: Principal, subject: str) -> list[dict[str, Any]]:
-        """List the present and deleted files of a declaration, movement or participant: what `comity erase` deletes.
+        """List the present and deleted files of a declaration, movement or participant: what an erasure deletes.
 
         The list includes the files of every version, and files that no statement names. It never includes a file that
         belongs to another subject. Only customs and auditors may call this.
@@ -417,22 +417,29 @@ class AttachmentService:
         With `absent`, a file that is not present is marked as deleted too, so that it cannot be uploaded later.
         """
         OWN_OFFICERS_AND_REGISTRARS.require(principal, self._authority)
-        store, holds = self.store, self._holds
 
         async def delete_unless_held(version: int) -> bool:
-            await holds.check_file_not_held(sha256)
-            guard = partial(holds.records.unchanged, version)
-            return await in_file_thread(store.delete, sha256, absent=absent, guard=guard)
+            refuse_if_held(await self._holds.covering((), [sha256]))
+            return await self.delete_checked(sha256, version, absent=absent)
 
         try:
-            await in_file_thread(store._prepare_deletion, sha256)
-            was_here = await holds.decide(delete_unless_held)
-            if self._copier is not None and (was_here or absent):
-                await in_storage_thread(self._copier.forget, sha256)
+            await in_file_thread(self.store._prepare_deletion, sha256)
+            was_here = await self._holds.decide(delete_unless_held)
         except OSError as error:  # the deletion must be recorded first
             raise disk_problem(error) from error
         if not was_here and not absent:
             raise Problem("not_found")
+
+    async def delete_checked(self, sha256: bytes, holds_version: int, *, absent: bool) -> bool:
+        """Delete a file that no hold of this version covers, and return whether it was here.
+
+        Raises ConcurrentChange, and deletes nothing, if the holds have changed since. Raises OSError.
+        """
+        guard = partial(self._holds.records.unchanged, holds_version)
+        was_here = await in_file_thread(self.store.delete, sha256, absent=absent, guard=guard)
+        if self._copier is not None and (was_here or absent):
+            await in_storage_thread(self._copier.forget, sha256)
+        return was_here
 
     async def require(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the files that a statement names are present, or the statement is already on the log.

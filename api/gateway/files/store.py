@@ -367,8 +367,13 @@ class AttachmentStore:
     def _prepare_deletion(self, sha256: bytes | None = None) -> None:
         """Bring back what an old database lacks. Call this before the holds are checked."""
         self._journals.sync(DELETIONS, HOLDS)
-        if sha256 is not None and self._index.find(sha256) is None:
-            self._settle(sha256)  # a hold can cover it by its sender and subject only if it is indexed
+        if sha256 is not None:
+            self._index_if_stored(sha256)
+
+    def _index_if_stored(self, sha256: bytes) -> None:
+        """A hold can cover a file by its sender and subject only if it is indexed."""
+        if self._index.find(sha256) is None:
+            self._settle(sha256)
 
     def _finish_deletion(self, sha256: bytes, token: bytes | None) -> bool:
         """Remove the bytes of a deleted file if both stores agree, and return whether they are gone."""

@@ -233,6 +233,7 @@ def _of_attachments(story: s.AccessStory[Any]) -> Iterator[Question]:
     yield Question(f"/v1/declarations/{s.UCR}/draft?format=eaeu-r055", sided=True)
     yield Question("/v1/openings", sided=True)
     yield Question("/v1/erasures")
+    yield Question(f"/v1/erasures/plan?about={s.UCR}")
     yield Question("/v1/holds")
 
 
@@ -250,6 +251,7 @@ def _of_writers(story: s.AccessStory[Any]) -> Iterator[Question]:
     yield Question(f"/v1/lanes/holds/lift?movement={s.MRN}", sided=True)
     yield Question("/v1/lanes/holds/review?unreviewed_ms=1", "", "POST", sided=True)
     yield Question("/v1/erasures", "", "POST", b"no request", COSE)
+    yield Question("/v1/erasures/carry-out", "", "POST", b'{"statements": [""]}', "application/json", sided=True)
     yield Question("/v1/holds", "", "POST", b"no hold", COSE, sided=True)
     need = b'{"since_ms": 1, "why": "incomplete"}'
     yield Question("/v1/gates/2", "", "PUT", need, "application/json", sided=True)

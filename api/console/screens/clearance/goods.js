@@ -1,8 +1,8 @@
 // A declaration's goods, values and files, for its own page and for that of a truck that carries it.
 
-import { cached, useData } from "../../core/data.js";
+import { cached, forgetAll, useData } from "../../core/data.js";
 import { decimal, fileSize, mass, money } from "../../core/format.js";
-import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
+import { get, ifRefused, query, request, subjectPath } from "../../core/gateway.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
 import { countryName, errorText } from "../../core/terms.js";
 import {
@@ -17,17 +17,24 @@ import {
   Table,
   valueName,
 } from "../../ui/index.js";
+import { useContext } from "../../vendor/hooks.js";
+import { createContext } from "../../vendor/preact.js";
 import { OpenFile } from "../records/files.js";
 import { sumOf, valueSums } from "./figures.js";
 
 /** @import { Declaration } from "../../records.js" */
 
 const RETRY_MS = 3_000;
+const ERASURE_CHECK_MS = 5_000;
 const PAGE_ITEMS = 50;
 
 export const declarationPath = (ucr) => `v1/declarations/${subjectPath(ucr)}`;
+/** Whether the sealed fields of the declaration on screen were erased, or have expired. */
+export const SealedDeleted = createContext(false);
 export const Confidential = () =>
-  html`<span class="muted nowrap"><${Icon} name="lock" /> ${t("declaration.hidden")}</span>`;
+  useContext(SealedDeleted)
+    ? html`<span class="muted nowrap"><${Icon} name="trash-2" />${t("document.state.deleted")}</span>`
+    : html`<span class="muted nowrap"><${Icon} name="lock" /> ${t("declaration.hidden")}</span>`;
 const mayOpen = (caller) => caller.isOfficer || caller.isDeclarant;
 
 export const contentPath = (ucr, statement) => query(`${declarationPath(ucr)}/content`, { statement });
@@ -64,6 +71,17 @@ export function useContent(/** @type {Declaration} */ record, caller) {
   const load = () => cached(`${key}/once`, () => fetchContent(record, caller), Infinity);
   const { data, error } = useData(key, { load, every_ms: RETRY_MS });
   return data ?? { content: record.content, refusal: error };
+}
+
+/**
+ * Drop the opened fields when a colleague erases them. Opening them again would be logged, so this only asks whether
+ * the envelope is still there, which a gateway tells customs.
+ */
+export function useErasureCheck(/** @type {Declaration} */ { content }, caller, isOpened) {
+  const path = `v1/attachments/${content.envelope_sha256}`;
+  // The answer to HEAD has no body, and so no problem code.
+  const load = () => request(path, { method: "HEAD" }).catch(({ status }) => status === 404 && forgetAll());
+  useData(isOpened && caller.isOfficer ? `stored/${path}` : null, { load, every_ms: ERASURE_CHECK_MS });
 }
 
 export function dangerText({ un, class: named, packing_group: group }) {

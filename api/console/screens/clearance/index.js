@@ -23,6 +23,7 @@ import {
   valueName,
 } from "../../ui/index.js";
 import { Coverage, preloadCoverage } from "../certificates/coverage.js";
+import { mayErase } from "../erasures/index.js";
 import { NextLeg, PreviousLeg } from "../journeys/index.js";
 import { capitalised, stoppedTrucks } from "../movement/describe.js";
 import { loadSteps } from "../records/decision.js";
@@ -35,7 +36,16 @@ import { Changes, ChangesCard } from "./changes.js";
 import { Consignment } from "./content.js";
 import { Concerns } from "./figures.js";
 import { FORMS, loadBasis } from "./forms.js";
-import { Confidential, DangerNotice, Documents, declarationPath, GoodsTable, useContent } from "./goods.js";
+import {
+  Confidential,
+  DangerNotice,
+  Documents,
+  declarationPath,
+  GoodsTable,
+  SealedDeleted,
+  useContent,
+  useErasureCheck,
+} from "./goods.js";
 import { importOutlook } from "./import-outlook.js";
 import { STATES_BEFORE } from "./import-steps.js";
 import { Imports } from "./imports.js";
@@ -116,6 +126,7 @@ function Decisions(/** @type {{ record: Declaration }} */ { record }) {
 function Body({ view, caller }) {
   const { record } = view;
   const { content, isOpened, refusal } = useContent(record, caller);
+  useErasureCheck(record, caller, isOpened);
   const withdrawal = record.invalidation_requested;
   return html`
     <${DangerNotice} contents=${[content]} />
@@ -125,11 +136,13 @@ function Body({ view, caller }) {
     ${record.version === 1 && html`<${Concerns} content=${content} />`}
     <${PreviousLeg} record=${record} caller=${caller} />
     <${Trucks} view=${view} />
-    <${Summary} record=${record} content=${content} isOpened=${isOpened} />
-    <${Card} id="goods" flush title=${t("declaration.goods")} count=${content.goods_list?.items ?? content.goods.length}>
-      <${GoodsTable} content=${isOpened ? { ...content, envelope_sha256: null } : content} name=${record.ucr} />
-      ${isOpened && html`<p class="card-note">${t("declaration.opened")}</p>`}
-      ${refusal && html`<p class="card-note">${errorText(refusal)}</p>`}
+    <${SealedDeleted.Provider} value=${refusal?.code === "attachment_deleted"}>
+      <${Summary} record=${record} content=${content} isOpened=${isOpened} />
+      <${Card} id="goods" flush title=${t("declaration.goods")} count=${content.goods_list?.items ?? content.goods.length}>
+        <${GoodsTable} content=${isOpened ? { ...content, envelope_sha256: null } : content} name=${record.ucr} />
+        ${isOpened && html`<p class="card-note">${t("declaration.opened")}</p>`}
+        ${refusal && html`<p class="card-note">${errorText(refusal)}</p>`}
+      <//>
     <//>
     <${Imports} view=${view} />
     <${Documents} record=${record} content=${content} caller=${caller} />
@@ -162,6 +175,7 @@ function Actions({ view: { subject, record }, caller }) {
   return html`
     ${isOwn && html`<${Button} icon="copy" href=${href("copy", subject)}>${t("declaration.copy")}<//>`}
     ${(isOwn || caller.isOfficer) && html`<${Button} icon="download" href=${href("draft", subject)}>${t("declaration.draft")}<//>`}
+    ${mayErase(caller) && html`<${Button} icon="archive" href=${href("erasure", subject)}>${t("erasure.open")}<//>`}
     <${Button} icon="printer" onClick=${() => print()}>${t("print")}<//>
   `;
 }

@@ -1,4 +1,4 @@
-// The other authority's requests to erase what is about a person.
+// Erasures and legal holds: the other authority's requests, and the files that this gateway has about one subject.
 
 import { hex } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
@@ -6,7 +6,7 @@ import { dateTime } from "../../core/format.js";
 import { getAll } from "../../core/gateway.js";
 import { t, word } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
-import { actionName, authorityName } from "../../core/terms.js";
+import { actionName, authorityName, errorText } from "../../core/terms.js";
 import {
   Button,
   Card,
@@ -25,7 +25,7 @@ import {
   Value,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { confirmationOf, erase, fetchErasure, refusalOf, remaining, send } from "./requests.js";
+import { confirmationOf, erase, fetchErasure, holdOf, refusalOf, remaining, send } from "./requests.js";
 
 const FILES_PER_PAGE = 10;
 
@@ -99,57 +99,82 @@ export function Confirmation({ statement, files }) {
   return html`<${StatementSummary} statement=${{ ...statement, opened: rows.length ? { sha256: table } : {} }} />`;
 }
 
-function Answer({ subject, erasure, onAnswered }) {
-  const form = useForm();
-  const [step, setStep] = useState("");
-  const [done, setDone] = useState(/** @type {number | null} */ (null));
-  const count = remaining(erasure.files).length;
-  const isAsked = erasure.statements.some(({ open }) => open);
-  const mayDelete = !erasure.holds.length && (isAsked || count > 0);
-  const eraseLabel = count ? t("erasure.do", { n: count }) : t("erasure.nothing_left");
-  const signing = (work) => async () => {
-    await work().finally(() => setDone(null));
-    setStep("");
-    onAnswered();
-  };
-  if (step === "erase") {
-    return html`
-      <${Review} danger action=${eraseLabel} onSign=${signing(() => erase(subject, erasure, setDone))} onBack=${() => setStep("")}>
-        <${Confirmation} statement=${confirmationOf(subject, erasure.files)} files=${erasure.files} />
-        ${count > 0 && html`<${Notice} tone="danger">${t("erasure.sure", { n: count })}<//>`}
-        ${done !== null && html`<p role="status">${t("erasure.progress", { n: done, all: count })}</p>`}
-      <//>
-    `;
-  }
-  if (step === "refuse") {
-    const statement = refusalOf(subject, form.values.reason.trim());
-    return html`
-      <${Review} action=${actionName(statement.kind)} onSign=${signing(() => send(statement))} onBack=${() => setStep("")}>
-        <${StatementSummary} statement=${statement} />
-      <//>
-    `;
-  }
-  const refusal = html`
-    <details class="more">
-      <summary>${t("erasure.refuse")}</summary>
-      <${Form} form=${form} onSubmit=${() => setStep("refuse")}>
-        <${TextField} form=${form} name="reason" label=${t("erasure.why")} what=${t("field.reason")} maxLength=${500} multiline />
+/** A folded form for a reason, which leads to the review of a statement. */
+function WithReason({ id, form, title, label, onSubmit }) {
+  return html`
+    <details class="more" id=${id} open=${Boolean(form.values.reason) || undefined}>
+      <summary>${title}</summary>
+      <${Form} form=${form} onSubmit=${onSubmit}>
+        <${TextField} form=${form} name="reason" label=${label} what=${t("field.reason")} maxLength=${500} multiline />
         <div><${Button} type="submit" data-review>${t("review.open")}<//></div>
       <//>
     </details>
   `;
+}
+
+function Answer({ erasure, onAnswered }) {
+  const { subject, files, holds, known, recorded } = erasure;
+  const [refusalForm, holdForm] = [useForm(), useForm()];
+  // A review keeps the plan with which it began, so that only files that the user has seen are deleted.
+  const [review, setReview] = useState(/** @type {any} */ (null));
+  const count = remaining((review?.plan ?? erasure).files).length;
+  const eraseLabel = count ? t("erasure.do", { n: count }) : t("erasure.nothing_left");
+  const back = () => setReview(null);
+  if (review?.plan) {
+    const { plan } = review;
+    const onSign = async () => onAnswered({ ...(await erase(plan)), planned: remaining(plan.files) });
+    return html`
+      <${Review} danger action=${eraseLabel} onSign=${onSign} onBack=${back}>
+        <${Confirmation} statement=${confirmationOf(subject, plan.files)} files=${plan.files} />
+        ${count > 0 && html`<${Notice} tone="danger">${t("erasure.sure", { n: count })}<//>`}
+      <//>
+    `;
+  }
+  if (review) {
+    const { path, statement } = review;
+    return html`
+      <${Review} action=${actionName(statement.kind)} onSign=${() => send(path, statement).then(() => onAnswered(null))} onBack=${back}>
+        <${StatementSummary} statement=${statement} />
+      <//>
+    `;
+  }
+  if (!known) return html`<p class="muted">${t("erasure.unknown")}</p>`;
+  const reviewing = (path, build, form) => () =>
+    setReview({ path, statement: build(subject, form.values.reason.trim()) });
+  const isAsked = erasure.statements.some(({ open }) => open);
+  const mayDelete = !holds.length && !recorded.length && (isAsked || files.length > 0);
   return html`
     <div class="stack">
-      ${mayDelete && html`<${Button} id="erase" icon="trash-2" onClick=${() => setStep("erase")}>${eraseLabel}<//>`}
-      ${isAsked && refusal}
-      ${!mayDelete && !isAsked && html`<p class="muted">${t("record.no_action")}</p>`}
+      ${mayDelete && html`<${Button} id="erase" icon="trash-2" onClick=${() => setReview({ plan: erasure })}>${eraseLabel}<//>`}
+      ${isAsked && html`<${WithReason} id="refuse" form=${refusalForm} title=${t("erasure.refuse")} label=${t("erasure.why")} onSubmit=${reviewing("v1/erasures", refusalOf, refusalForm)} />`}
+      <${WithReason} id="hold" form=${holdForm} title=${t("hold.do.place")} label=${t("erasure.hold.why")} onSubmit=${reviewing("v1/holds", holdOf, holdForm)} />
     </div>
   `;
 }
 
-// Not refreshed by itself, so that only files that the user has seen are deleted.
-function Erasure({ params: [subject = ""], caller }) {
-  const result = useData(`erasure/${subject}`, { load: () => fetchErasure(subject) });
+/** What became of an erasure that has not finished. */
+function Outcome({ outcome: { state, deleted = [], in_doubt: inDoubt = [], planned, reason, error } }) {
+  const gone = new Set(deleted);
+  const went = planned.filter(({ sha256 }) => gone.has(sha256)).map((file) => ({ ...file, state: "deleted" }));
+  let title = t("erasure.none_deleted");
+  if (state === "unknown") title = t("erasure.maybe_deleted");
+  else if (went.length + inDoubt.length > 0) title = t("erasure.partly", { n: went.length, all: planned.length });
+  return html`
+    <div id="outcome" class="stack">
+      <${Notice} tone="warning" role="alert" title=${title}>
+        ${error ? errorText(error) : word("erasure.stopped", state)} ${inDoubt.length > 0 && t("erasure.in_doubt")}
+        ${reason && html`<div class="small muted">${reason}</div>`}
+      <//>
+      ${went.length > 0 && html`<${Files} files=${went} title=${t("erasure.went")} note=${t("erasure.not_recorded")} />`}
+    </div>
+  `;
+}
+
+// Not refreshed by itself, because a plan is costly. The gateway checks it again before it deletes.
+function Plan({ subject, caller, onAnswered }) {
+  // Never from the cache: an earlier plan would offer to delete what is gone, or held.
+  const [key] = useState(() => `erasure/${subject}#${crypto.randomUUID()}`);
+  const result = useData(key, { load: () => fetchErasure(subject) });
   const hold = ({ subject: what, by, time_ms, reason }) =>
     html`<${Notice} tone="danger">${t("erasure.held", { what, time: dateTime(time_ms), by, reason })}<//>`;
   const content = (erasure) => html`
@@ -160,16 +185,24 @@ function Erasure({ params: [subject = ""], caller }) {
         ${erasure.related.length > 0 && html`<${Files} files=${erasure.related} title=${t("erasure.related")} note=${t("erasure.related.about")} />`}
       </div>
       <div class="stack">
-        ${mayErase(caller) && html`<${Card} class="yours" title=${t("movement.decision")}><${Answer} subject=${subject} erasure=${erasure} onAnswered=${result.reload} /><//>`}
+        ${mayErase(caller) && html`<${Card} class="yours" title=${t("movement.decision")}><${Answer} erasure=${erasure} onAnswered=${onAnswered} /><//>`}
         <${Card} id="history" title=${t("record.history")} hidden=${!erasure.statements.length}>
           <ol class="timeline">${erasure.statements.toReversed().map((each) => html`<${Statement} statement=${each} />`)}</ol>
         <//>
       </div>
     </div>
   `;
+  return html`<${Loaded} result=${result}>${content}<//>`;
+}
+
+function Erasure({ params: [subject = ""], caller }) {
+  const [{ answers, outcome }, setState] = useState({ answers: 0, outcome: /** @type {any} */ (null) });
+  const onAnswered = (result) =>
+    setState({ answers: answers + 1, outcome: result?.state === "erased" ? null : result });
   return html`
     <${Page} title=${t("erasure.title", { what: subject })} back=${{ href: href("erasures"), label: t("nav.erasures") }}>
-      <${Loaded} result=${result}>${content}<//>
+      ${outcome && html`<${Outcome} outcome=${outcome} />`}
+      <${Plan} key=${answers} subject=${subject} caller=${caller} onAnswered=${onAnswered} />
     <//>
   `;
 }

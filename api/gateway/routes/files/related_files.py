@@ -17,15 +17,18 @@ from comity._contracts.official_documents.record import load_document
 from comity._contracts.official_documents.write_offs import movement_documents
 
 
-async def related_files(gateway: Gateway, caller: Principal, subject: str) -> list[dict[str, Any]]:
+async def related_files(gateway: Gateway, caller: Principal, *subjects: str) -> list[dict[str, Any]]:
     """List the files that are not deleted, each with the subject that it is `about`. For customs and auditors."""
     if not caller.sees_all:
         raise Problem("not_found")
-    related = [*await _documents_used(gateway, subject), *[each async for each in _mentioning(gateway, subject)]]
+    related: list[str] = []
+    for subject in subjects:
+        related += [*await _documents_used(gateway, subject), *[each async for each in _mentioning(gateway, subject)]]
+    erased = set(subjects)
     return [
         {**file, "about": each}
         for each in dict.fromkeys(related)
-        if each != subject
+        if each not in erased
         for file in await gateway.attaching.about(caller, each)
         if file["state"] != "deleted"
     ]

@@ -7,47 +7,52 @@ from contextlib import contextmanager
 from typing import Any
 from unittest.mock import Mock
 
-import click
 import pytest
 from click.testing import Result
 
-from comity._api.client.errors import NotFound
+from comity._api.client.errors import NotFound, Unreachable
 from comity._api.documents.attachments.erasure import parse_erasure, sign_request
 from comity._api.documents.attachments.holds import parse_hold
+from comity._api.runtime.failures import UnavailableError
 from comity._ledger.algorithms import PrivateKey
-from comity._nodes.cli.files import erase
+from comity._nodes.cli.files import erase, signed_records
 from comity._nodes.cli.files import hold as holding
 from tests.support.commands import assert_refused, run_command
 
-UCR, TRUCK_S_MRN, DECLARANT = "KZ26-000001", "26KZ000000000001J9", "kz/declarant/agro"
-
-
+UCR = "KZ26-000001"
 KEY = PrivateKey.generate()
 NOT_FOUND = NotFound("not_found", {})
 
 
 def attachment(number: int, state: str = "kept") -> dict[str, Any]:
-    return {"sha256": f"{number:064x}", "kind": "envelope", "state": state, "on_ledger": True}
+    return {"sha256": f"{number:064x}", "kind": "envelope", "state": state, "on_ledger": True, "about": UCR}
 
 
 class FakeClient:
     def __init__(self) -> None:
-        self.about = {
-            UCR: [attachment(1), attachment(2, "damaged"), attachment(3, "absent"), attachment(4, "deleted")],
-            DECLARANT: [attachment(1), attachment(5)],
-            "KZ26-OTHER": [attachment(6)],
-        }
-        self.related: dict[str, list[dict[str, Any]]] = {}
+        self.files = [attachment(1), attachment(2, "damaged"), attachment(3, "absent"), attachment(4, "deleted")]
+        self.related: list[dict[str, Any]] = []
         self.deleted: list[str] = []
         self.kept: list[dict[str, Any]] = []
         self.held: list[dict[str, Any]] = []
 
-    def attachments_about(self, subject: str, *, related: bool = False) -> list[dict[str, Any]]:
-        return (self.related if related else self.about).get(subject, [])
+    def erasure_plan(self, subject: str) -> dict[str, Any]:
+        is_open = any(each["open"] for each in self.kept)
+        return {
+            "subject": subject,
+            "known": subject == UCR,
+            "files": [dict(each) for each in self.files if subject == UCR],
+            "related": self.related,
+            "holds": [each for each in self.held if each["stands"]],
+            "recorded": [each["id"] for each in self.kept if each["erased"] and not is_open],
+        }
 
-    def delete_attachment(self, sha256: str, *, absent: bool = False) -> None:
-        assert absent
-        self.deleted.append(sha256)
+    def carry_out_erasure(self, statements: list[bytes]) -> dict[str, Any]:
+        self.deleted += [each["sha256"] for each in self.files if each["state"] != "deleted"]
+        self.files = [each | {"state": "deleted"} for each in self.files]
+        for raw in statements:
+            self.put_erasure(raw)
+        return {"state": "erased", "recorded": [parse_erasure(raw).statement.id_hex for raw in statements]}
 
     def status(self) -> dict[str, Any]:
         return {"authority": "kz-kgd", "genesis_sha256": "ab" * 32}
@@ -99,22 +104,6 @@ class FakeClient:
             raise NOT_FOUND
         return {"record": {"keys": [{"kid": KEY.public.kid.hex(), "cose_key": KEY.public.cose_key.hex()}]}}
 
-    def find(self, identifier: str, *, kind: str) -> Iterator[dict[str, Any]]:
-        assert kind == "participant"
-        if identifier != DECLARANT:
-            return
-        yield {"contract": "declaration", "subject": UCR}
-        yield {"contract": "declaration", "subject": "KZ26-OTHER"}  # it only carries this one
-        yield {"contract": "escort", "subject": TRUCK_S_MRN}
-
-    def declaration(self, ucr: str) -> dict[str, Any]:
-        if not ucr.startswith("KZ26-"):
-            raise NOT_FOUND
-        return {"record": {"declarant": DECLARANT if ucr == UCR else "kz/declarant/other"}}
-
-    def movement(self, mrn: str) -> dict[str, Any]:
-        return {"record": {"truck": "kz/truck/t-001", "former_trucks": []}}
-
 
 @pytest.fixture
 def client(monkeypatch: pytest.MonkeyPatch) -> FakeClient:
@@ -124,15 +113,15 @@ def client(monkeypatch: pytest.MonkeyPatch) -> FakeClient:
     def opened(*_: object) -> Iterator[FakeClient]:
         yield fake
 
-    for command in (erase, holding):
-        monkeypatch.setattr(command, "open_client", opened)
-        monkeypatch.setattr(command, "private_key", lambda _: KEY)
+    for module in (erase, holding, signed_records):
+        monkeypatch.setattr(module, "open_client", opened)
+    monkeypatch.setattr(signed_records, "private_key", lambda _: KEY)
     return fake
 
 
-def run(*arguments: str, typed: str = "", command: click.Command = erase.erase) -> Result:
+def run(*arguments: str, typed: str = "", command: str = "erase") -> Result:
     signer = ("--gateway", "http://gateway.invalid", "--as", "kz-kgd/officer", "--key", "officer.key")
-    return run_command(*arguments, *signer, command=command, input=typed)
+    return run_command(command, *arguments, *signer, input=typed)
 
 
 def numbers(hashes: list[str]) -> list[int]:
@@ -147,14 +136,40 @@ def test_all_versions_are_listed_and_deleted_and_what_remains_is_explained(clien
     assert "What remains, and why" in result.output
 
 
-def test_an_interrupted_erasure_names_what_it_deleted_and_signs_no_record(client, monkeypatch):
-    monkeypatch.setattr(client, "delete_attachment", Mock(side_effect=[None, click.ClickException("held")]))
+FIRST, SECOND, EARLIER = (attachment(number)["sha256"] for number in (1, 2, 4))
+HOLD = {"subject": "kz/truck/t-001", "by": "kz-kgd/registrar", "time_ms": 0, "reason": "order 12"}
+
+
+@pytest.mark.parametrize(
+    ("outcome", "status", "lines"),
+    [
+        ({"state": "held", "holds": [HOLD]}, 1, ["nothing was deleted: kz/truck/t-001 is under a legal hold"]),
+        ({"state": "changed"}, 1, ["nothing was deleted: the files have changed"]),
+        (
+            {"state": "held", "holds": [HOLD], "deleted": [EARLIER, FIRST]},
+            1,
+            ["1 of 3 files were deleted; a run that finishes signs the record: kz/truck/t-001", f"deleted {FIRST}"],
+        ),
+        (
+            {"state": "interrupted", "reason": "disk error", "in_doubt": [SECOND]},
+            3,
+            ["0 of 3 files were deleted; a run that finishes signs the record: disk", f"possibly deleted {SECOND}"],
+        ),
+    ],
+)
+def test_an_unfinished_erasure_says_why_and_names_what_it_deleted(client, monkeypatch, outcome, status, lines):
+    monkeypatch.setattr(client, "carry_out_erasure", lambda _: {"deleted": [EARLIER], "in_doubt": []} | outcome)
     result = run(UCR, "--yes", "--json")
-    assert (result.exit_code, client.kept) == (1, [])
-    assert result.stderr.splitlines()[:2] == [
-        f"deleted {attachment(1)['sha256']}",
-        "1 of 3 files were deleted; a run that finishes signs the record",
-    ]
+    assert result.exit_code == status
+    first, *others = result.stderr.splitlines()
+    assert first.startswith(f"error: {lines[0]}")
+    assert others == lines[1:]
+
+
+def test_a_lost_answer_is_not_taken_to_mean_that_nothing_was_deleted(client, monkeypatch):
+    monkeypatch.setattr(client, "carry_out_erasure", Mock(side_effect=Unreachable("no answer")))
+    result = run(UCR, "--yes")
+    assert (result.exit_code, "files may have been deleted" in result.stderr) == (3, True)
 
 
 def test_nothing_is_deleted_without_confirmation(client: FakeClient) -> None:
@@ -169,15 +184,6 @@ def test_a_mistyped_subject_is_not_reported_as_erased(client: FakeClient, typed:
         result = run(*arguments)
         assert (result.exit_code, f"did you mean {UCR}?" in result.output) == (2, True)
     assert (client.deleted, client.kept) == ([], [])
-    client.about["KZ26-BARE"] = []  # lodged, and never with a file
-    assert run("KZ26-BARE", "--yes").exit_code == 0
-
-
-def test_erasing_a_participant_covers_its_own_declarations_only(client: FakeClient) -> None:
-    result = run(DECLARANT, "--yes", "--json")
-    assert result.exit_code == 0
-    assert numbers(client.deleted) == [1, 2, 3, 5]
-    assert {each["state"] for each in json.loads(result.output)["attachments"]} == {"deleted"}
 
 
 def test_a_deletion_is_signed_once_and_again_only_for_a_new_request(client: FakeClient) -> None:
@@ -222,15 +228,14 @@ def test_ambiguous_options_are_a_usage_error(client: FakeClient) -> None:
 
 
 def hold(*arguments: str, typed: str = "") -> Result:
-    return run(*arguments, typed=typed, command=holding.hold)
+    return run(*arguments, typed=typed, command="hold")
 
 
 def test_files_under_a_legal_hold_are_not_erased_until_it_is_lifted(client: FakeClient) -> None:
     assert hold(UCR, "--reason", "order 12").exit_code == 0
-    for subject in (UCR, DECLARANT):  # the declarant's files are those of its declarations, too
-        refused = run(subject, "--yes")
+    for form in ("--yes", "--list"):
+        refused = run(UCR, form)
         assert (refused.exit_code, "order 12" in refused.output, client.deleted) == (1, True, [])
-    assert run(UCR, "--list").exit_code == 1  # listing still works
     listed = hold("--list")
     assert (listed.exit_code, "order 12" in listed.output, "1 in force" in listed.output) == (0, True, True)
     assert hold(UCR, "--lift", "--reason", "closed", typed="n\n").exit_code == 1
@@ -260,15 +265,14 @@ def test_a_hold_has_a_subject_and_a_reason(client: FakeClient) -> None:
 
 
 def test_related_files_are_named_with_their_command_and_not_deleted(client: FakeClient) -> None:
-    client.related[UCR] = [attachment(7) | {"about": "phytosanitary/KZ/PH-1"}]
-    for subject in (UCR, DECLARANT):
-        assert "`comity erase phytosanitary/KZ/PH-1` deletes it" in run(subject, "--yes").output
-    assert attachment(7)["sha256"] not in client.deleted
+    client.related = [attachment(7) | {"about": "phytosanitary/KZ/PH-1"}]
+    assert "`comity erase phytosanitary/KZ/PH-1` deletes it" in run(UCR, "--yes").output
+    assert attachment(7)["sha256"] not in client.kept[0]["erased"]
 
 
 @pytest.mark.parametrize("form", [(), ("--json",)])
 def test_a_deletion_is_reported_even_if_the_other_authority_cannot_be_asked(client, monkeypatch, form) -> None:
-    monkeypatch.setattr(erase, "_send_request", lambda *_: erase.stop("cannot be reached", 3))
+    monkeypatch.setattr(erase.erasures, "request_erasure", Mock(side_effect=UnavailableError("cannot be reached")))
     result = run(UCR, "--yes", "--ask", "http://other.invalid", *form)
     assert (result.exit_code, "the other authority was not asked" in result.stderr) == (3, True)
     if form:
