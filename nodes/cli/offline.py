@@ -30,9 +30,6 @@ MISSING_SIGNER_CODES = ("quorum_not_met", "log_signature_missing")
 PLAIN_PROGRESS_S = 10.0
 STATEMENT_SUFFIX = ".cose"
 
-# Unix times of the years 2000 and 2100, to detect a timestamp given in the wrong unit.
-SECONDS_OF_THIS_CENTURY = (946_684_800, 4_102_444_800)
-
 
 class _Date(click.ParamType[datetime.datetime]):
     """A date parameter in ISO 8601 form. Other forms are ambiguous, and get an error with an example."""
@@ -98,14 +95,6 @@ def canonical_identifier(parse: Callable[[str], object], text: str, what: str) -
         return typed_vehicle(text) if parse is parse_any_vehicle else normalise_identifier(parse, text)
     except IdentifierError as error:
         stop(f"{what}: {error}", EXIT_USAGE)
-
-
-def likely_time_unit(at_ms: int) -> str:
-    """Return the unit, other than milliseconds, in which the number is a time of this century, or "" if none is."""
-    for unit, in_a_second in (("seconds", 1), ("microseconds", 10**6), ("nanoseconds", 10**9)):
-        if SECONDS_OF_THIS_CENTURY[0] * in_a_second <= at_ms < SECONDS_OF_THIS_CENTURY[1] * in_a_second:
-            return unit
-    return ""
 
 
 def read_policy(path: Path) -> bytes:

@@ -144,8 +144,9 @@ INTERNAL = """
     ledger.algorithms ledger.algorithms.es256
     ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.*
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
-    nodes.cli.declarations.import_run nodes.cli.declarations.inbound_recorder nodes.cli.files.attachments
-    nodes.cli.files.documents nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
+    nodes.cli.declarations.import_run nodes.cli.declarations.inbound_recorder
+    api.client.files.documents api.documents.attachments.tracks
+    nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
     nodes.config.contexts nodes.demo.* nodes.docgen.* nodes.validator.execution.* nodes.validator.finality.*
     nodes.validator.indexes.*
     nodes.validator.intake.* nodes.validator.membership.* nodes.validator.monitoring.* nodes.validator.ordering.*

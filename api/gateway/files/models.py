@@ -199,7 +199,7 @@ class ErasureResult(Model):
     in_doubt: list[Hex32] = Field(description="A file whose deletion was interrupted. It may be gone.")
     recorded: list[Hex32] = Field(description="The ids of the statements that the gateway has stored.")
     holds: list[HoldDocument] = Field(description="For `held`: the legal holds that keep the other files.")
-    reason: str | None = Field(None, description="For `interrupted`: what has failed.")
+    reason: str | None = Field(default=None, description="For `interrupted`: what has failed.")
 
 
 class EnvelopeKeyDocument(Model):

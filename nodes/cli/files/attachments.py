@@ -8,26 +8,24 @@ from typing import Any
 
 import click
 
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, replace_file
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.parsing.codes import hash_digits
-from comity._ledger.parsing.json_text import parse_json_lines
 from comity._ledger.parsing.text import UnparsableInput, decode_text
 from comity._ledger.paths import exists
-from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import connect, gateway_option, open_client, signer_options
+from comity._nodes.cli.files.inputs import naming
 from comity._nodes.cli.gateway_errors import is_retryable
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_all_or_none, write_new
-from comity._nodes.cli.offline import likely_time_unit, read_policy, read_small_file, stop
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.cli.offline import read_policy, read_small_file
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK
 
 FILE = click.Path(path_type=Path, dir_okay=False)
 MIRROR_INTERVAL_S = 10.0
-MAX_LINE_BYTES = 512
-_REQUIRED_FIX_FIELDS = {"at_ms", "latitude_udeg", "longitude_udeg"}
 
 
 @click.group(cls=OrderedGroup)
@@ -39,7 +37,7 @@ def attachment() -> None:
 
 def _require_signer(participant_id: str | None) -> None:
     if participant_id is None:
-        stop("attachments are for enrolled participants: identify yourself with --as and --key", EXIT_USAGE)
+        raise UsageError("attachments are for enrolled participants: identify yourself with --as and --key")
 
 
 @attachment.command("put")
@@ -70,7 +68,7 @@ def attachment_put(
     try:
         KINDS[kind].check(data)
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_USAGE)
+        raise UsageError(f"{file}: {error}") from error
     with open_client(gateway, participant_id, key) as client:
         new = client.put_attachment(KINDS[kind].media_type, data)
     digest = hashlib.sha256(data).hexdigest()
@@ -79,7 +77,9 @@ def attachment_put(
 
 
 def _hash_argument(text: str) -> str:
-    return hash_digits(text) or stop(f"expected 64 hexadecimal digits, got {text[:80]!r}", EXIT_USAGE)
+    if digits := hash_digits(text):
+        return digits
+    raise UsageError(f"expected 64 hexadecimal digits, got {text[:80]!r}")
 
 
 @attachment.command("get")
@@ -132,7 +132,7 @@ def attachment_copy_from(sources: tuple[str, ...], config: Path, ca: Path | None
     try:
         advice = enable_copying(config, parse_sources(sources), ca)
     except ConfigError as error:
-        stop(str(error), EXIT_USAGE)
+        raise UsageError(str(error)) from error
     click.echo(f"{config}: written; restart the gateway\n{advice}")
 
 
@@ -178,9 +178,9 @@ def attachment_mirror(
                 done = mirror(source, destination, first, waiting)
         except (http.ClientError, KeyUnavailable) as error:
             if isinstance(error, http.ClientError) and not is_retryable(error):
-                stop(str(error), EXIT_FAILED)
+                raise RefusedError(str(error)) from error
             if not follow:
-                stop(str(error), EXIT_UNAVAILABLE)
+                raise UnavailableError(str(error)) from error
             click.echo(f"{error}; retrying", err=True)
             time.sleep(MIRROR_INTERVAL_S)
             continue
@@ -212,10 +212,10 @@ def _read_position(path: Path | None) -> tuple[int, list[int]]:
     try:
         numbers = decode_text(read_small_file(path)).split()
     except UnparsableInput as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
+        raise UsageError(f"{path}: {error}") from error
     for text in numbers or [""]:
         if not (text.isascii() and text.isdigit() and len(text) < 20):
-            stop(f"{path}: expected the number of an entry, got {text[:40]!r}", EXIT_USAGE)
+            raise UsageError(f"{path}: expected the number of an entry, got {text[:40]!r}")
     first, *waiting = map(int, numbers)
     return first, waiting
 
@@ -224,7 +224,7 @@ def _save_position(path: Path, first: int, waiting: list[int]) -> None:
     try:
         replace_file(path, "".join(f"{index}\n" for index in (first, *waiting)).encode())
     except OSError as error:
-        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+        raise UnavailableError(f"{path}: {error.strerror or error}") from error
 
 
 # ---- telemetry
@@ -251,31 +251,13 @@ def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> 
 
     Then run `comity sign --kind escort.position --payload PAYLOAD` and `comity attachment put OUT --kind telemetry`.
     """
-    from comity._contracts.escort.payloads.fields import MAX_BATCH_FIXES
-    from comity._contracts.escort.telemetry import Fix, batch_payload, encode_telemetry, parse_telemetry, summary_of
+    from comity._api.documents.attachments.tracks import MAX_FIXES_FILE_BYTES, batch_of_lines
+    from comity._contracts.escort.telemetry import batch_payload, parse_telemetry, summary_of
     from comity._ledger import cbor
 
-    rows: list[Fix] = []
-    try:
-        for number, value in parse_json_lines(read_small_file(fixes, MAX_BATCH_FIXES * MAX_LINE_BYTES)):
-            if len(rows) == MAX_BATCH_FIXES:
-                stop(f"{fixes}: expected at most {MAX_BATCH_FIXES} fixes in a batch", EXIT_USAGE)
-            if not isinstance(value, dict) or not _REQUIRED_FIX_FIELDS <= set(value) <= set(Fix._fields):
-                got = ", ".join(value)[:120] if isinstance(value, dict) else type(value).__name__
-                stop(f"{fixes}: line {number}: expected {', '.join(Fix._fields)}, got {got or 'nothing'}", EXIT_USAGE)
-            for name, each in value.items():
-                if type(each) is not int and not (each is None and name == "speed_mm_s"):
-                    stop(f"{fixes}: line {number}: {name}: expected a whole number, got {each!r:.40}", EXIT_USAGE)
-            if unit := likely_time_unit(value["at_ms"]):
-                got = f"{value['at_ms']}, which looks like {unit}"
-                stop(f"{fixes}: line {number}: at_ms: expected milliseconds since 1970, got {got}", EXIT_USAGE)
-            rows.append(Fix(**value))
-    except UnparsableInput as error:
-        stop(f"{fixes}: {error}", EXIT_USAGE)
-    try:
-        raw = encode_telemetry(rows)
-    except LedgerError as error:
-        stop(f"{fixes}: {error}", EXIT_USAGE)
+    lines = read_small_file(fixes, MAX_FIXES_FILE_BYTES)
+    with naming(fixes):
+        raw = batch_of_lines(lines)
     payload = cbor.encode({"batch": batch_payload(raw)})
     write_all_or_none((out, raw, PRIVATE_FILE_MODE), (payload_path, payload, PUBLIC_FILE_MODE))
     _show_summary(summary_of(parse_telemetry(raw)).as_dict(), as_json)
@@ -332,27 +314,19 @@ def telemetry_verify(
     position lies in the corridor of that plan; only an archive shows whether the plan was changed later. Exit status: 0
     every check passes, 1 a check fails.
     """
-    from comity._contracts.escort.telemetry import check_batch
-    from comity._ledger.errors import Untrue
+    from comity._api.documents.attachments.tracks import check_signed_batch, deviation_from_plan
     from comity._ledger.tlog.proof_check import check_proof
 
     if (proof_path is None) != (policy_path is None):
-        stop("--proof and --policy must be given together", EXIT_USAGE)
-    raw_statement = read_small_file(statement_path)
-    try:
-        statement = parse_statement(raw_statement)
-        payload = statement.payload
-        signed = payload.get("batch") if isinstance(payload, dict) else None
-        if statement.kind != "escort.position" or not isinstance(signed, dict):
-            raise Untrue("no_batch_signed", f"{statement.kind} about {statement.sub} refers to no telemetry batch")
-        summary = check_batch(read_small_file(batch), {str(name): value for name, value in signed.items()})
-    except LedgerError as error:
-        stop(f"{batch}: {error}", EXIT_FAILED)
+        raise UsageError("--proof and --policy must be given together")
+    signed, raw = read_small_file(statement_path), read_small_file(batch)
+    with naming(batch):
+        statement, summary = check_signed_batch(raw, signed)
     if proof_path is not None and policy_path is not None:
-        report = check_proof(read_policy(policy_path), read_small_file(proof_path), raw_statement)
+        report = check_proof(read_policy(policy_path), read_small_file(proof_path), signed)
         if not report.holds:
             failed = next(check for check in report.checks if check.verdict.value != "holds")
-            stop(f"{proof_path}: {failed.name}: {failed.detail}", EXIT_FAILED)
+            raise RefusedError(f"{proof_path}: {failed.name}: {failed.detail}")
     shown = {
         "holds": True,
         "movement": statement.sub,
@@ -361,43 +335,15 @@ def telemetry_verify(
         **summary.as_dict(),
     }
     if plan_path is not None:
-        shown |= _corridor(read_small_file(batch), statement.sub, plan_path, places)
-        shown["holds"] = not shown["fixes_outside"]
+        plan, positions = read_small_file(plan_path), _positions(places)
+        with naming(plan_path):
+            found = deviation_from_plan(raw, statement.sub, plan, positions)
+        shown |= {"holds": not found.outside, "corridor_m": found.corridor_m, "fixes_outside": found.outside}
+        shown |= {"left_at_ms": found.left_at_ms, "farthest_m": found.farthest_m}
+        shown["farthest_at_ms"] = found.farthest_at_ms
     _show_summary(shown, as_json)
     if not shown["holds"]:
         raise SystemExit(EXIT_FAILED)
-
-
-def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) -> dict[str, Any]:
-    """Measure how far the positions of a batch deviate from the corridor of the movement's plan."""
-    from comity._contracts.catalogue import CONTRACTS, default_versions
-    from comity._contracts.escort.telemetry import parse_telemetry
-    from comity._contracts.kernel.schema import PayloadError
-    from comity._contracts.queries.route_deviation import deviation, positions_of
-    from comity._ledger.errors import Misuse
-
-    try:
-        plan = parse_statement(read_small_file(plan_path))
-        payload: Any = plan.payload
-        if plan.kind != "escort.plan" or plan.sub != mrn:
-            stop(f"{plan_path}: expected the escort.plan of {mrn}, got {plan.kind} about {plan.sub}", EXIT_FAILED)
-        # The newest version accepts the plans of all earlier ones.
-        CONTRACTS["escort", default_versions()["escort"]].schemas["plan"].check("", payload)
-        # A plan without waypoints means the direct route between the two posts.
-        way = payload["route"] or [payload["exit_post"], payload["entry_post"]]
-        route = positions_of(way, _positions(places))
-        found = deviation(parse_telemetry(batch), route, payload["corridor_m"])
-    except Misuse as error:
-        stop(f"{error}: give its position with --place CODE=LAT,LON", EXIT_USAGE)
-    except (LedgerError, PayloadError) as error:
-        stop(f"{plan_path}: is not a plan: {error}", EXIT_FAILED)
-    return {
-        "corridor_m": found.corridor_m,
-        "fixes_outside": found.outside,
-        "left_at_ms": found.left_at_ms,
-        "farthest_m": found.farthest_m,
-        "farthest_at_ms": found.farthest_at_ms,
-    }
 
 
 def _positions(places: tuple[str, ...]) -> dict[str, tuple[int, int]]:
@@ -406,9 +352,9 @@ def _positions(places: tuple[str, ...]) -> dict[str, tuple[int, int]]:
         code, _, where = text.partition("=")
         latitude, _, longitude = where.partition(",")
         if code in known:
-            stop(f"--place: {code} is given twice", EXIT_USAGE)
+            raise UsageError(f"--place: {code} is given twice")
         try:
             known[code] = int(latitude), int(longitude)
-        except ValueError:
-            stop(f"--place: expected CODE=LAT,LON in micro-degrees, got {text!r}", EXIT_USAGE)
+        except ValueError as error:
+            raise UsageError(f"--place: expected CODE=LAT,LON in micro-degrees, got {text!r}") from error
     return known

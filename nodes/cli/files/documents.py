@@ -2,18 +2,17 @@
 
 import hashlib
 import json
-import time
-from collections.abc import Callable, Mapping, Sequence
-from functools import partial
+from collections.abc import Mapping
+from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
-from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
-from comity._ledger.errors import LedgerError, Misuse
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
+from comity._ledger.atomic_files import PUBLIC_FILE_MODE
+from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
-from comity._ledger.paths import exists, is_file
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.cli.connection import (
     gateway_option,
@@ -23,27 +22,17 @@ from comity._nodes.cli.connection import (
     signer_options,
 )
 from comity._nodes.cli.files.envelope import printable
+from comity._nodes.cli.files.inputs import check_about, private_envelope_keys, public_envelope_key
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key, read_pem, write_new
-from comity._nodes.cli.offline import read_policy, read_small_file, stop
+from comity._nodes.cli.keys import private_key, write_new
+from comity._nodes.cli.offline import read_policy, read_small_file
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Duration
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
-
-if TYPE_CHECKING:
-    from comity._api.client.http import Client
-    from comity._api.documents.attachments.documents import Document
-    from comity._api.documents.attachments.envelope import EnvelopePrivateKey
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
-_MAX_FILES = 64
-_MIN_HASH_PREFIX = 8
-_NOT_COPIED = (
-    "not copied to this gateway yet; try --wait. If it was lost with a gateway, "
-    "its sender uploads the sealed file again with comity attachment put"
-)
-_POLL_S = 1.0
+_STATUS_OF_ERROR: dict[type, int] = {RefusedError: EXIT_FAILED, UnavailableError: EXIT_UNAVAILABLE}
 
 _about = click.option("--about", "ucr", required=True, metavar="UCR", help="The declaration that it belongs to.")
 _policy = click.option(
@@ -134,42 +123,35 @@ def document_attach(
     attached already is skipped. Exit status: 0 attached, 1 refused, 2 usage error, 3 a file or the gateway is
     unavailable.
     """
-    from comity._api.documents.attachments.documents import seal_document
-    from comity._api.documents.attachments.kinds import DOCUMENT
+    from comity._api.client.files import documents
+    from comity._api.client.files.envelopes import authority_keys
 
     if participant_id is None or key is None:
-        stop("identify yourself with --as and --key", EXIT_USAGE)
-    if len(files) > _MAX_FILES:
-        stop(f"expected at most {_MAX_FILES} files at once, got {len(files)}", EXIT_USAGE)
-    plain_hashes = [
-        hashlib.sha256(read_plain_file(path, media_type).data).hexdigest() for path in files
-    ]  # before any upload
-    own_key = _public_key(declarant_key)
+        raise UsageError("identify yourself with --as and --key")
+    documents.check_files(files, media_type)
+    own_key = None if declarant_key is None else public_envelope_key(declarant_key)
     with open_client(gateway, participant_id, key) as client:
         require_contract_versions(client, "declaration.attach")
-        known = {each["plain_sha256"]: each["sha256"] for each in client.documents(ucr) if each["current"]}
-        keys = _authority_keys(client, policy_path)
-        results: list[dict[str, Any]] = []
-        for path, plain in zip(files, plain_hashes, strict=True):
-            is_new = plain not in known
-            if is_new:
-                sealed = _checked(partial(seal_document, ucr, read_plain_file(path, media_type), keys, own_key))
-                click.echo(f"uploading {path} ({len(sealed.raw)} bytes)", err=True)
-                client.put_attachment(DOCUMENT.media_type, sealed.raw)
-                known[plain] = sealed.sha256.hex()
-            results.append({"file": str(path), "sha256": known[plain], "plain_sha256": plain, "new": is_new})
-        hashes: Any = [bytes.fromhex(each["sha256"]) for each in results if each["new"]]
+        keys = authority_keys(client, read_policy(policy_path))
+        uploads = documents.upload(
+            client,
+            ucr,
+            files,
+            media_type,
+            lambda plain: documents.seal(ucr, plain, keys, own_key),
+            lambda path, size_bytes: click.echo(f"uploading {path} ({size_bytes} bytes)", err=True),
+        )
+        payload: Any = {"attachments": [bytes.fromhex(each.sha256) for each in uploads if each.new]}
         statement = None
-        if hashes:
-            payload: Any = {"attachments": hashes}
+        if payload["attachments"]:
             signer = private_key(key)
             statement = signed_statement(signer, "declaration.attach", participant_id, ucr, payload, client=client)
             send_one(client, statement.raw)
     if as_json:
-        _print_json({"subject": ucr, "statement": statement and statement.id_hex, "documents": results})
+        _print_json({"subject": ucr, "statement": statement and statement.id_hex, "documents": [*map(asdict, uploads)]})
         return
-    for each in results:
-        click.echo(f"{'attached' if each['new'] else 'attached already'}: {each['file']} ({each['sha256'][:12]})")
+    for each in uploads:
+        click.echo(f"{'attached' if each.new else 'attached already'}: {each.file} ({each.sha256[:12]})")
 
 
 @document.command("seal")
@@ -198,16 +180,14 @@ def document_seal(
 
     Upload the result with `comity attachment put OUT --kind document` before you send the statement.
     """
-    from comity._api.documents.attachments.documents import seal_document
-    from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
+    from comity._api.client.files import documents
+    from comity._api.client.files.envelopes import authority_keys
 
-    try:
-        parse_ucr(ucr)
-    except IdentifierError as error:
-        stop(f"--about: {error}", EXIT_USAGE)
-    plain, own_key = read_plain_file(file, media_type), _public_key(declarant_key)
+    check_about(ucr)
+    plain = documents.read_plain_file(file, media_type)
+    own_key = None if declarant_key is None else public_envelope_key(declarant_key)
     with open_client(gateway, participant_id, key) as client:
-        sealed = _checked(partial(seal_document, ucr, plain, _authority_keys(client, policy_path), own_key))
+        sealed = documents.seal(ucr, plain, authority_keys(client, read_policy(policy_path)), own_key)
     write_new(out, sealed.raw, PUBLIC_FILE_MODE)
     if as_json:
         _print_json({"sha256": sealed.sha256.hex(), "plain_sha256": hashlib.sha256(plain.data).hexdigest()})
@@ -230,20 +210,22 @@ def document_list(
     as_json: bool,
 ) -> None:
     """List the official documents or, with UCR, the files of a declaration and whether this gateway has them."""
+    from comity._api.client.files.documents import list_files
+
     if ucr is None:
         connection = {"gateway": gateway, "participant_id": participant_id, "key": key, "as_json": as_json}
         click.get_current_context().invoke(document.commands["records"], **connection)
         return
-    keys = _private_keys(key_paths)
+    keys = private_envelope_keys(key_paths)
     with open_client(gateway, participant_id, key) as client:
-        files = _listing(client, ucr, keys)
+        files = list_files(client, ucr, keys)
     if as_json:
-        _print_json({"subject": ucr, "files": files})
+        _print_json({"subject": ucr, "files": [each.json for each in files]})
         return
     for each in files:
-        named = f"{printable(each['name'])}, {each['size_bytes']} bytes" if each["name"] else "(sealed)"
-        what = f"{named if each['kind'] == 'document' else ''}{'' if each['current'] else ' (of another version)'}"
-        click.echo(f"{each['sha256'][:12]}  {each['kind']:8}  {each['state']:10}  {each['by']}  {what}".rstrip())
+        named = f"{printable(each.name)}, {each.size_bytes} bytes" if each.name else "(sealed)"
+        what = f"{named if each.kind == 'document' else ''}{'' if each.current else ' (of another version)'}"
+        click.echo(f"{each.sha256[:12]}  {each.kind:8}  {each.state:10}  {each.by}  {what}".rstrip())
     if not files:
         click.echo(f"{ucr} has no documents")
 
@@ -279,20 +261,24 @@ def document_get(
     The gateway opens them and logs that; with --envelope-key they are opened here. No file is overwritten.
     Exit status: 0 all are written, 1 one is refused, erased or does not open, 2 usage error, 3 one is not copied yet.
     """
-    keys, deadline_s = _private_keys(key_paths), time.monotonic() + wait_s
+    from comity._api.client.files.documents import download
+
+    keys = private_envelope_keys(key_paths)
     with open_client(gateway, participant_id, key) as client:
-        chosen = _choose(client, ucr, keys, wanted, deadline_s)
-        results = [_download(client, ucr, each, keys, folder, deadline_s) for each in chosen]
+        results = download(client, ucr, wanted, keys, folder, wait_s)
+    rows: list[dict[str, Any]] = [
+        {"sha256": each.sha256, "file": each.path and str(each.path), "problem": each.error and str(each.error)}
+        | {"status": _STATUS_OF_ERROR.get(type(each.error), EXIT_OK)}
+        for each in results
+    ]
     if as_json:
-        _print_json({"subject": ucr, "documents": results})
+        _print_json({"subject": ucr, "documents": rows})
     else:
         for each in results:
-            click.echo(
-                printable_line(each["file"] or f"{each['sha256'][:12]}: {each['problem']}"), err=each["file"] is None
-            )
+            click.echo(printable_line(str(each.path or f"{each.sha256[:12]}: {each.error}")), err=each.path is None)
         if not results:
             click.echo(f"{ucr} has no documents")
-    raise SystemExit(min((each["status"] for each in results if each["status"]), default=0))
+    raise SystemExit(min((row["status"] for row in rows if row["status"]), default=EXIT_OK))
 
 
 @document.command("open")
@@ -309,13 +295,14 @@ def document_get(
 @_out_folder
 def document_open(file: Path, key_paths: tuple[Path, ...], ucr: str | None, folder: Path) -> None:
     """Open a sealed document offline, as `comity attachment get` fetches it. Exit status 1 if it does not open."""
+    from comity._api.client.files.documents import save_opened
     from comity._api.documents.attachments.documents import MAX_SEALED_DOCUMENT_BYTES, open_document
 
-    keys, raw = _private_keys(key_paths), read_small_file(file, MAX_SEALED_DOCUMENT_BYTES)
+    keys, raw = private_envelope_keys(key_paths), read_small_file(file, MAX_SEALED_DOCUMENT_BYTES)
     try:
         opened = open_document(raw, keys, ucr)
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_FAILED)
+        raise RefusedError(f"{file}: {error}") from error
     click.echo(save_opened(opened, folder))
 
 
@@ -335,149 +322,6 @@ def document_openings(
         for each in client.openings(ucr):
             when, what = time_text(each["time_ms"] // 1000, SHORT), (each["sha256"] or "")[:12]
             click.echo(f"{when}  {each['by']}  {each['subject']}  {each['purpose']} {each['kind']} {what}".rstrip())
-
-
-# ---- reading files and keys
-
-
-def read_plain_file(path: Path, media_type: str | None) -> Document:
-    """Read a file that is to be sealed, or exit with a message."""
-    from comity._api.documents.attachments.documents import read_document
-
-    if exists(path) and not is_file(path):  # a pipe would be waited for
-        stop(f"{path}: is not a plain file", EXIT_UNAVAILABLE)
-    try:
-        return _checked(partial(read_document, path, media_type and media_type.lower()))
-    except OSError as error:
-        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
-
-
-def _checked[T](work: Callable[[], T]) -> T:
-    try:
-        return work()
-    except Misuse as error:
-        stop(str(error), EXIT_USAGE)
-
-
-def _public_key(path: Path | None) -> bytes | None:
-    from comity._api.documents.attachments.envelope import public_key_of_pem
-
-    return None if path is None else read_pem(path, public_key_of_pem)
-
-
-def _private_keys(paths: Sequence[Path]) -> list[EnvelopePrivateKey]:
-    from comity._api.documents.attachments.envelope import EnvelopePrivateKey
-
-    return [read_pem(path, EnvelopePrivateKey.from_pem) for path in paths]
-
-
-def _authority_keys(client: Client, policy_path: Path) -> dict[str, bytes]:
-    from comity._api.documents.attachments.sealing import proven_envelope_keys
-
-    try:
-        return proven_envelope_keys(client, read_policy(policy_path))
-    except LedgerError as error:
-        stop(str(error), EXIT_FAILED)
-
-
-# ---- downloading
-
-
-def _listing(client: Client, ucr: str, keys: Sequence[EnvelopePrivateKey]) -> list[dict[str, Any]]:
-    """List a declaration's files, and add the names that `keys` open and the gateway did not give."""
-    from comity._api.documents.attachments.documents import describe_document, parse_document_header
-
-    files = client.documents(ucr)
-    for each in files if keys else ():
-        if (each["kind"], each["state"], each["name"]) != ("document", "available", None):
-            continue
-        try:
-            header = parse_document_header(client.attachment(each["sha256"], statement_id=each["statement"]))
-            found = describe_document(header, keys)
-        except LedgerError:
-            continue  # listed as sealed; `get` says why
-        each |= {"name": found.name, "media_type": found.media_type, "size_bytes": found.size_bytes}
-        each["plain_sha256"] = found.sha256.hex()
-    return files
-
-
-def _choose(
-    client: Client, ucr: str, keys: Sequence[EnvelopePrivateKey], wanted: Sequence[str], deadline_s: float
-) -> list[dict[str, Any]]:
-    """Return the wanted documents. A name is known only once its file is here, so this may have to wait."""
-    while True:
-        files = [each for each in _listing(client, ucr, keys if wanted else ()) if each["kind"] == "document"]
-        if not wanted:
-            return [each for each in files if each["current"]]
-        unknown = [text for text in wanted if not any(_matches(each, text) for each in files)]
-        if not unknown:
-            return [each for each in files if any(_matches(each, text) for text in wanted)]
-        if not any(each["state"] == "not_copied" for each in files):
-            stop(f"{ucr} has no document {printable(unknown[0])}: `comity document list` shows them", EXIT_USAGE)
-        if time.monotonic() >= deadline_s:
-            stop(f"{printable(unknown[0])} is not among the documents copied so far; try --wait", EXIT_UNAVAILABLE)
-        time.sleep(_POLL_S)
-
-
-def _matches(file: Mapping[str, Any], text: str) -> bool:
-    return text == file["name"] or (len(text) >= _MIN_HASH_PREFIX and file["sha256"].startswith(text.lower()))
-
-
-def _download(
-    client: Client,
-    ucr: str,
-    file: Mapping[str, Any],
-    keys: Sequence[EnvelopePrivateKey],
-    folder: Path,
-    deadline_s: float,
-) -> dict[str, Any]:
-    """Save one document. The result has the path, or the problem and its exit status."""
-    from comity._api.client.errors import NotCopied, ProblemError
-    from comity._api.client.exchange import is_temporary_error
-    from comity._api.documents.attachments.documents import open_document
-
-    result = {"sha256": file["sha256"], "file": None, "problem": None, "status": 0}
-    if file["state"] == "deleted":
-        return result | {"problem": "was erased, or has expired", "status": EXIT_FAILED}
-    while True:
-        try:
-            if keys:
-                opened = open_document(client.attachment(file["sha256"], statement_id=file["statement"]), keys, ucr)
-            else:
-                opened = client.open_document(ucr, file["sha256"])
-            return result | {"file": str(save_opened(opened, folder))}
-        except NotCopied:
-            if time.monotonic() >= deadline_s:
-                return result | {"problem": _NOT_COPIED, "status": EXIT_UNAVAILABLE}
-        except (ProblemError, LedgerError) as error:
-            if isinstance(error, ProblemError) and is_temporary_error(error):
-                raise
-            advice = (
-                "; give the key with --envelope-key" if getattr(error, "code", "") == "envelope_key_not_held" else ""
-            )
-            return result | {"problem": f"{error}{advice}", "status": EXIT_FAILED}
-        time.sleep(_POLL_S)
-
-
-def save_opened(opened: Document, folder: Path) -> Path:
-    """Write a document under its own name, or under that with its hash if another file has the name."""
-    from comity._api.documents.attachments.documents import safe_file_name
-
-    path = folder / safe_file_name(opened.name)
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-        if exists(path) and not _has_content(path, opened.data):
-            path = path.with_name(f"{path.stem[:50]}-{hashlib.sha256(opened.data).hexdigest()[:12]}{path.suffix[:10]}")
-        if _has_content(path, opened.data):
-            return path
-    except OSError as error:
-        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
-    write_new(path, opened.data, PRIVATE_FILE_MODE)
-    return path
-
-
-def _has_content(path: Path, data: bytes) -> bool:
-    return is_file(path) and path.stat().st_size == len(data) and path.read_bytes() == data
 
 
 def _print_json(value: Mapping[str, Any]) -> None:

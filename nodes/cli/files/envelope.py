@@ -5,19 +5,21 @@ offline, with the light install.
 """
 
 import json
-from dataclasses import replace
+from contextlib import nullcontext
+from hashlib import sha256
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.failures import RefusedError, UsageError
 from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
-from comity._ledger.errors import LedgerError, Misuse, Untrue
+from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import exists
-from comity._ledger.statement import Statement, parse_statement
+from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import (
     gateway_option,
     open_client,
@@ -27,23 +29,21 @@ from comity._nodes.cli.connection import (
     signing_as,
 )
 from comity._nodes.cli.dry_run import dry_run_option
+from comity._nodes.cli.files.inputs import check_about, naming, private_envelope_keys, public_envelope_key
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key, read_pem, write_all_or_none, write_new
+from comity._nodes.cli.keys import private_key, write_all_or_none, write_new
 from comity._nodes.cli.ledger import ledger_option
-from comity._nodes.cli.offline import read_policy, read_small_file, stop
+from comity._nodes.cli.offline import read_policy, read_small_file
 from comity._nodes.cli.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.text import printable_line
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
-    from comity._api.client.http import Client
-    from comity._api.documents.attachments.envelope import EnvelopePrivateKey
     from comity._contracts.declaration.commitments import Opening
 
 FILE = click.Path(path_type=Path, dir_okay=False)
-EVERY_FIELD = "all"
 _OPEN_HERE = "Open on this machine with this private envelope key, not at the gateway; repeat for earlier keys."
 
 
@@ -64,23 +64,11 @@ def envelope_new_key(path: Path, as_json: bool) -> None:
 
     public_path = path.with_name(path.name + ".pub")
     if exists(public_path):
-        stop(f"{public_path}: already exists; nothing is overwritten", EXIT_USAGE)
+        raise UsageError(f"{public_path}: already exists; nothing is overwritten")
     key = EnvelopePrivateKey.generate()
     write_all_or_none((path, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public_pem(), PUBLIC_FILE_MODE))
     shown = {"kid": key.kid.hex(), "public": key.public.hex()}
     click.echo(json.dumps(shown, indent=2) if as_json else "\n".join(f"{name}: {shown[name]}" for name in shown))
-
-
-def _public_key(path: Path) -> bytes:
-    from comity._api.documents.attachments.envelope import public_key_of_pem
-
-    return read_pem(path, public_key_of_pem)
-
-
-def _private_key(path: Path) -> EnvelopePrivateKey:
-    from comity._api.documents.attachments.envelope import EnvelopePrivateKey
-
-    return read_pem(path, EnvelopePrivateKey.from_pem)
 
 
 @envelope.command("publish-key")
@@ -94,7 +82,7 @@ def envelope_publish_key(
     gateway: str, key: KeyLocation, registrar: str, authority: str, public_key: Path, as_json: bool
 ) -> None:
     """Publish a new envelope key of an authority, and wait until it is final. New envelopes are sealed to it."""
-    payload: dict[str | int, cbor.Value] = {"authority": authority, "key": _public_key(public_key)}
+    payload: dict[str | int, cbor.Value] = {"authority": authority, "key": public_envelope_key(public_key)}
     statement = signed_statement(private_key(key), "registry.publish_envelope_key", registrar, registrar, payload)
     with open_client(gateway) as client:
         show_receipt(send_one(client, statement.raw), as_json)
@@ -111,15 +99,12 @@ def envelope_keys(
     gateway: str, participant_id: str | None, key: KeyLocation | None, policy_path: Path | None, as_json: bool
 ) -> None:
     """Show the current envelope keys of the authorities. With --policy, verify them."""
-    from comity._api.documents.attachments.sealing import proven_envelope_keys
+    from comity._api.client.files.envelopes import authority_keys
 
     with open_client(gateway, participant_id, key) as client:
         document = client.envelope_keys()
         if policy_path is not None:
-            try:
-                proven_envelope_keys(client, read_policy(policy_path))
-            except LedgerError as error:
-                stop(str(error), EXIT_FAILED)
+            authority_keys(client, read_policy(policy_path))
     if as_json:
         click.echo(json.dumps({**document, "proven": policy_path is not None}, indent=2))
         return
@@ -199,78 +184,37 @@ def envelope_seal(
     statement, they go to a list: upload it with `comity attachment put LIST --kind goods`. Without a gateway, a
     payload that has only `content` counts as a new declaration, so give an amendment its `reason`.
     """
-    from comity._api.documents.attachments import kinds
-    from comity._api.documents.formats.lodging import seal_prepared
-    from comity._api.documents.formats.preparing import LODGE, Draft, prepare
-    from comity._contracts.declaration.commitments import parse_openings
-    from comity._contracts.declaration.private_fields import ENVELOPE, every_private_field
-    from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
-    from comity._contracts.kernel.schema import PayloadError
+    from comity._api.client.files.envelopes import seal_payload
 
-    payload: dict[Any, Any] = payload_of_file(payload_path)
-    if not isinstance(payload.get("content"), dict):
-        stop(f"{payload_path}: expected a payload with a map `content`", EXIT_USAGE)
+    check_about(subject)
+    payload = payload_of_file(payload_path)
     keys = keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
-    try:
-        parse_ucr(subject)
-        present = None if "home" in payload else _present_record(gateway, participant_id, key, subject)
-        # Only `comity sign` learns the kind and checks the other fields. All new versions are sealed alike.
-        is_lodging = "home" in payload or (payload.keys() == {"content"} and present is None)
-        kind = LODGE if is_lodging else "declaration.request_amendment"
-        prepared = prepare(Draft(kind, subject, payload), present)
-        chosen = every_private_field(payload["content"]) if EVERY_FIELD in names else names
-        sealed = seal_prepared(replace(prepared, sealed_fields=tuple(chosen or prepared.sealed_fields)), keys)
-    except IdentifierError as error:
-        stop(f"--about: {error}", EXIT_USAGE)
-    except (LedgerError, PayloadError, KeyError, TypeError) as error:
-        stop(f"{payload_path}: {error}", EXIT_USAGE)
-    if not sealed.openings:
-        stop(f"{payload_path}: expected at least one field to conceal, got none", EXIT_USAGE)
-    if is_lodging and "home" not in payload and gateway is None and not names:
+    with open_client(gateway, participant_id, key) if gateway else nullcontext() as client, naming(payload_path):
+        sealed = seal_payload(subject, payload, names, keys, client)
+    if sealed.is_presumed_new and gateway is None and not names:
         click.echo("warning: sealed as a new declaration. For an amendment, add its `reason` and seal again", err=True)
-    for warning in prepared.warnings:
+    for warning in sealed.warnings:
         click.echo(f"warning: {printable_line(warning)}", err=True)
-    content = sealed.payload["content"]
-    uploads = {each.kind.name: each.data for each in sealed.uploads}
-    listed = content.get("goods_list")
-    list_path = list_path or envelope_path.with_suffix(".goods")
     files = [
         (openings_path, sealed.openings, PRIVATE_FILE_MODE),
-        (envelope_path, uploads[kinds.ENVELOPE.name], PUBLIC_FILE_MODE),
-        (out, cbor.encode(sealed.payload), PUBLIC_FILE_MODE),
+        (envelope_path, sealed.envelope, PUBLIC_FILE_MODE),
+        (out, sealed.payload, PUBLIC_FILE_MODE),
     ]
-    if listed is not None:
-        files.append((list_path, uploads[kinds.GOODS.name], PUBLIC_FILE_MODE))
+    digest, listed = sha256(sealed.envelope).hexdigest(), None
+    if sealed.goods_list is not None:
+        list_path = list_path or envelope_path.with_suffix(".goods")
+        files.append((list_path, sealed.goods_list, PUBLIC_FILE_MODE))
+        listed = {"sha256": sha256(sealed.goods_list).hexdigest(), "file": str(list_path)}
     write_all_or_none(*files)
-    shown: dict[str, Any] = {
-        "envelope_sha256": content[ENVELOPE].hex(),
-        "sealed_to": sorted(keys),
-        "fields": [opening.name for opening in parse_openings(sealed.openings)],
-        "goods_list": None if listed is None else {"sha256": listed["sha256"].hex(), "file": str(list_path)},
-    }
     if as_json:
+        shown = {"envelope_sha256": digest, "sealed_to": sorted(keys), "fields": sealed.fields, "goods_list": listed}
         click.echo(json.dumps(shown, indent=2))
-    else:
-        hidden = ", ".join(shown["fields"]) if len(shown["fields"]) <= 20 else f"{len(shown['fields'])} fields"
-        click.echo(f"{hidden}: sealed to {', '.join(sorted(keys))}")
-        click.echo(f"envelope {shown['envelope_sha256']}; send it before the statement, and keep {openings_path}")
-        if listed is not None:
-            click.echo(f"{listed['items']} goods items are in {list_path}; send it before the statement, too")
-
-
-def _present_record(
-    gateway: str | None, participant_id: str | None, key: KeyLocation | None, ucr: str
-) -> dict[str, Any] | None:
-    """Return a declaration's record, or None if there is no gateway or it does not show one."""
-    if gateway is None:
-        return None
-    from comity._api.client.errors import NotFound
-
-    with open_client(gateway, participant_id, key) as client:
-        try:
-            return dict(client.declaration(ucr)["record"])
-        except NotFound:
-            return None
+        return
+    hidden = ", ".join(sealed.fields) if len(sealed.fields) <= 20 else f"{len(sealed.fields)} fields"
+    click.echo(f"{hidden}: sealed to {', '.join(sorted(keys))}")
+    click.echo(f"envelope {digest}; send it before the statement, and keep {openings_path}")
+    if listed is not None:
+        click.echo(f"{sealed.goods_items} goods items are in {list_path}; send it before the statement, too")
 
 
 def keys_to_seal_to(
@@ -280,29 +224,26 @@ def keys_to_seal_to(
     key: KeyLocation | None,
     named_keys: tuple[str, ...],
 ) -> dict[str, bytes]:
-    from comity._api.documents.attachments.sealing import proven_envelope_keys
+    from comity._api.client.files.envelopes import authority_keys
 
     if named_keys:
         if gateway is not None:
-            stop("--seal-to and --gateway exclude each other", EXIT_USAGE)
+            raise UsageError("--seal-to and --gateway exclude each other")
         keys = {}
         for text in named_keys:
             name, sign, path = text.partition("=")
             if not sign or not name:
-                stop(f"--seal-to: expected NAME=FILE, got {text!r}", EXIT_USAGE)
+                raise UsageError(f"--seal-to: expected NAME=FILE, got {text!r}")
             if name in keys:
-                stop(f"--seal-to: {name} is given twice: give only its newest key", EXIT_USAGE)
-            keys[name] = _public_key(Path(path))
+                raise UsageError(f"--seal-to: {name} is given twice: give only its newest key")
+            keys[name] = public_envelope_key(Path(path))
         return keys
     if gateway is None or policy_path is None or participant_id is None:
-        stop(
-            "to get the authorities' keys, give --gateway with --policy, --as and --key, or give --seal-to", EXIT_USAGE
+        raise UsageError(
+            "to get the authorities' keys, give --gateway with --policy, --as and --key, or give --seal-to"
         )
     with open_client(gateway, participant_id, key) as client:
-        try:
-            return proven_envelope_keys(client, read_policy(policy_path))
-        except LedgerError as error:
-            stop(str(error), EXIT_FAILED)
+        return authority_keys(client, read_policy(policy_path))
 
 
 @envelope.command("open")
@@ -325,20 +266,19 @@ def envelope_open(
     Exit status: 0 the fields match, 1 the envelope is for another statement or key, or its fields differ from those
     signed.
     """
+    from comity._api.client.files.envelopes import open_signed_envelope
     from comity._api.documents.attachments.kinds import ENVELOPE, GOODS
-    from comity._api.documents.attachments.opening import decrypt_openings
-    from comity._api.documents.attachments.sealing import unseal_content
     from comity._contracts.declaration.commitments import encode_openings
 
-    key, statement = _private_key(key_path), _statement(statement_path)
-    data = read_small_file(file, ENVELOPE.max_bytes)
+    (key,) = private_envelope_keys([key_path])
     try:
-        content = _content_with_envelope(statement)
-        openings = decrypt_openings(statement.sub, content["envelope_sha256"], data, [key])
-        goods_list = None if list_path is None else read_small_file(list_path, GOODS.max_bytes)
-        revealed = unseal_content(statement.sub, content, openings, goods_list)
+        statement = parse_statement(read_small_file(statement_path))
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_FAILED)
+        raise UsageError(f"{statement_path}: {error}") from error
+    data = read_small_file(file, ENVELOPE.max_bytes)
+    goods_list = None if list_path is None else read_small_file(list_path, GOODS.max_bytes)
+    with naming(file):
+        openings, revealed = open_signed_envelope(statement, data, goods_list, key)
     if openings_path is not None:
         write_new(openings_path, encode_openings(openings), PRIVATE_FILE_MODE)
     if as_json:
@@ -362,47 +302,12 @@ def envelope_show(
     The gateway opens them for its own officers and for the declarant, and logs each access. Exit status: 0 success, 1
     refused or the envelope cannot be opened, 3 the envelope has not been copied to this gateway yet.
     """
-    keys = [_private_key(path) for path in key_paths]
+    from comity._api.client.files.envelopes import open_content
+
+    keys = private_envelope_keys(key_paths)
     with open_client(gateway, participant_id, key) as client:
-        try:
-            shown = _open_locally(client, ucr, keys) if keys else client.open_content(ucr)
-        except LedgerError as error:
-            stop(str(error), EXIT_FAILED)
+        shown = open_content(client, ucr, keys)
     click.echo(json.dumps(shown, indent=2, ensure_ascii=False))
-
-
-def _open_locally(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> dict[str, Any]:
-    """Fetch a declaration's content statement, goods list and envelope, and open the envelope locally with `keys`."""
-    from comity._api.documents.attachments.opening import open_sealed
-    from comity._api.documents.formats.preparing import seals_texts
-    from comity._contracts.declaration.record import content_of
-
-    record = client.declaration(ucr)["record"]
-    named_in = next((each["statement"] for each in client.documents(ucr) if each["kind"] != "document"), None)
-    if named_in is None:
-        return client.open_content(ucr)  # nothing is sealed, so the gateway needs no key
-    statement = parse_statement(client.statement(named_in).raw)
-    signed: Any = statement.payload.get("content")
-    if statement.sub != ucr or not isinstance(signed, dict):
-        raise Untrue("content_refused", f"expected a statement with a content of {ucr}, got {statement.kind}")
-    content = open_sealed(ucr, signed, lambda sha256: client.attachment(sha256.hex(), statement_id=named_in), keys)
-    head = {"subject": ucr, "version": record["version"], "statement": named_in}
-    return {**head, "content": plain_json_view(content), "seal_all": seals_texts(content_of(signed))}
-
-
-def _content_with_envelope(statement: Statement) -> dict[str, Any]:
-    payload = statement.payload
-    content: Any = payload.get("content") if isinstance(payload, dict) else None
-    if not isinstance(content, dict) or not isinstance(content.get("envelope_sha256"), bytes):
-        raise Untrue("envelope_not_expected", f"{statement.kind} about {statement.sub} refers to no envelope")
-    return content
-
-
-def _statement(path: Path) -> Statement:
-    try:
-        return parse_statement(read_small_file(path))
-    except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def _fields_as_json(openings: tuple[Opening, ...]) -> dict[str, Any]:
@@ -457,9 +362,9 @@ def disclosure_new(
         goods_list = None if list_path is None else read_small_file(list_path)
         made = disclose(read_small_file(statement_path), read_small_file(proof_path), openings, names, goods_list)
     except Misuse as error:
-        stop(f"{openings_path}: {error}", EXIT_USAGE)
+        raise UsageError(f"{openings_path}: {error}") from error
     except LedgerError as error:
-        stop(str(error), EXIT_FAILED)
+        raise RefusedError(str(error)) from error
     write_new(out, made.encode(), PRIVATE_FILE_MODE)
     click.echo(
         f"{out}: shows {', '.join(names)}; verify with: {command('disclosure', 'verify', out, '--policy', 'POLICY')}"

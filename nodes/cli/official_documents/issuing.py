@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.client.files.documents import read_plain_file
 from comity._contracts.document.payloads import CONFORMS, FINDING_CODES, METHODS, RESULTS
 from comity._contracts.official_documents.ids import document_id
-from comity._nodes.cli.files.documents import read_plain_file
 from comity._nodes.cli.offline import DAY, stop
 from comity._nodes.cli.session import (
     FILE,

@@ -8,10 +8,10 @@ from typing import Any
 
 import click
 
+from comity._api.client.files.documents import save_opened
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._nodes.cli.connection import gateway_option, open_client
-from comity._nodes.cli.files.documents import save_opened
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.session import FILE, Session, with_session

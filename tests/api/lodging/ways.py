@@ -161,7 +161,7 @@ CALLERS = {
     "python": ("api/client/sdk/lodging.py", by_python),
     "console": ("api/gateway/routes/files/sealing.py", by_console),
     "connector": ("api/connect/inputs/signing.py", by_connector),
-    "envelope": ("nodes/cli/files/envelope.py", by_envelope_seal),
+    "envelope": ("api/client/files/envelopes.py", by_envelope_seal),
 }
 # `comity envelope seal` takes only a payload.
 WAYS = [(caller, form) for caller in CALLERS for form in FORMATS if caller != "envelope" or form == JSON]

@@ -5,16 +5,17 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity._api.client.files.envelopes import open_content
 from comity._api.connect.content import ContentOpener
 from comity._api.connect.errors import BadMessageError
 from comity._api.documents.attachments.opening import open_sealed
+from comity._api.runtime.failures import RefusedError
 from comity._api.tables.contents import GivenFiles, complete_contents
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import sign_statement
 from comity._nodes.cli.declarations.export_draft import content_from_gateway
 from comity._nodes.cli.declarations.inbound_comparison import _LocalComparison
-from comity._nodes.cli.files.envelope import _open_locally, envelope_open
 from tests.support.commands import run_command
 from tests.support.tables.log import KEYS, SECRET_NAME, UCR, built, lodged, rows, sealed_for
 
@@ -63,7 +64,7 @@ class Gateway:
 READERS = {
     "connector": lambda gateway: ContentOpener(gateway, KEY).open(UCR, gateway.content, gateway.signed.id).content,
     "export": lambda gateway: content_from_gateway(gateway, UCR, KEY, None),
-    "envelope show": lambda gateway: _open_locally(gateway, UCR, KEY)["content"],
+    "envelope show": lambda gateway: open_content(gateway, UCR, KEY)["content"],
 }
 
 
@@ -71,13 +72,13 @@ READERS = {
 @pytest.mark.parametrize("reader", READERS)
 def test_a_reader_opens_only_the_files_of_its_subject(reader, items):
     assert READERS[reader](Gateway(items, UCR))["consignee"] == SECRET_NAME
-    with pytest.raises((Untrue, BadMessageError), match=REFUSAL[items]):
+    with pytest.raises((Untrue, BadMessageError, RefusedError), match=REFUSAL[items]):
         READERS[reader](Gateway(items, OTHER_UCR))
 
 
 @every_size
 def test_envelope_show_says_that_texts_are_sealed_as_the_gateway_does(items):
-    assert _open_locally(Gateway(items, UCR), UCR, KEY)["seal_all"] is True
+    assert open_content(Gateway(items, UCR), UCR, KEY)["seal_all"] is True
 
 
 @every_size
@@ -102,7 +103,7 @@ def test_the_command_opens_only_the_files_of_its_subject(items, subject, status,
     (tmp_path / "statement").write_bytes(gateway.signed.raw)
     arguments = [envelope, "--key", tmp_path / "key", "--statement", tmp_path / "statement"]
     arguments += [word for path in goods_list for word in ("--goods-list", path)]
-    result = run_command(*arguments, command=envelope_open)
+    result = run_command("envelope", "open", *arguments)
     assert (result.exit_code, SECRET_NAME in result.output) == (status, subject == UCR)
 
 
