@@ -10,17 +10,10 @@ behind its backup, or whose holds were restored from it, is paused (`api.gateway
 """
 
 import json
-import os
-import re
 import secrets
-import sqlite3
-import time
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import closing, contextmanager, suppress
-from dataclasses import dataclass, field
-from errno import EIO
+from collections.abc import Mapping
+from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any
 
 from comity._api.gateway.files import truck_hold_backup
 from comity._api.gateway.files.attachment_index import AttachmentIndex
@@ -28,47 +21,40 @@ from comity._api.gateway.files.journals import DELETIONS, pause
 from comity._api.gateway.files.restore_plan import RestorePlan
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow, held_subjects
 from comity._api.gateway.files.storage import settings
-from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES, decode_stored
+from comity._api.gateway.files.storage.file_format import decode_stored
 from comity._api.gateway.files.storage.folder import JOURNAL
 from comity._api.gateway.files.storage.journal import rows_of
-from comity._api.gateway.files.store import DAMAGED, INDEX, subject_in
-from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, lock_exclusively, replace_file, sync
+from comity._api.gateway.files.store import DAMAGED, INDEX
+from comity._api.gateway.files.transfer.backup_folder import (
+    BACKUP_LOCK,
+    COMPLETE,
+    GATEWAY_LOCK,
+    IDENTITY,
+    CopyReport,
+    Progress,
+    databases_in,
+    has_content,
+    is_database,
+    locked,
+    mark_complete,
+    names_in,
+    notice_databases,
+    open_database,
+    read_list,
+    read_stored,
+    record_losses,
+    remove_unfinished,
+    remove_unless_held,
+    save_verified,
+    select_rows,
+    subjects_of,
+    unheld,
+)
+from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, sync
 from comity._ledger.errors import LedgerError, Misuse
-from comity._ledger.paths import LOST_AND_FOUND, exists, is_dir, is_file, matching, read_if_present
+from comity._ledger.paths import exists, is_dir, is_file, matching, read_if_present
 
-Progress = Callable[[int, int], None]
-
-# Written last, so that an interrupted first backup is never restored as if it were whole. It lists what the backup
-# had then, as JSON. Earlier releases left it empty.
-COMPLETE = "backup-complete"
-# The names of the files, in one list for each first byte. Releases before 0.6.0 only counted them.
-FILE_LISTS = "backup-files"
-# The same random text in a folder and in its backups. A folder that was started anew lacks it.
-IDENTITY = "backup-identity"
-BACKUP_LOCK = "backup-lock"
-GATEWAY_LOCK = "lock"
-_SQLITE_HEADER = b"SQLite format 3\0"
-_BUSY_TIMEOUT_S = 60.0
 _PREFIXES = tuple(f"{number:02x}" for number in range(256))
-_is_hash = re.compile(r"[0-9a-f]{64}").fullmatch
-
-
-@dataclass(slots=True)
-class CopyReport:
-    """What a backup or a restore did. The lists contain hashes."""
-
-    copied: int = 0
-    copied_bytes: int = 0
-    removed: int = 0
-    databases: int = 0
-    # Files that failed verification and were not copied.
-    damaged: list[str] = field(default_factory=list)
-    # Files and deletions that the backup knows, and the gateway's folder has lost.
-    lost: list[str] = field(default_factory=list)
-    # Files that have vanished, and that the backup lacks too.
-    unrecoverable: list[str] = field(default_factory=list)
-    # Deleted files that stay in the backup while a hold stands.
-    held: list[str] = field(default_factory=list)
 
 
 def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
@@ -98,33 +84,20 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
                     f"{folder / HOLDS}: lacks holds that {backup} has: stop the gateway, move this file away and run "
                     "comity backup restore"
                 )
-            links = [(each, bytes.fromhex(name)) for name in report.held for each in _subjects(backup, name)]
-            report.databases = _copy_databases(_databases(folder), backup)
-            with _database(backup / INDEX) as index, index:  # the gateway has forgotten what deleted files are about
+            links = [(each, bytes.fromhex(name)) for name in report.held for each in subjects_of(backup, name)]
+            report.databases = _copy_databases(databases_in(folder), backup)
+            with (
+                open_database(backup / INDEX) as index,
+                index,
+            ):  # the gateway has forgotten what deleted files are about
                 index.executemany("INSERT INTO about VALUES (?, ?) ON CONFLICT (subject, sha256) DO NOTHING", links)
             mark_complete(backup)
     return report
 
 
-def _notice_databases(root: Path) -> list[str]:
-    return [name for name in truck_hold_backup.files_in(root) if _is_database(root / name)]
-
-
 def _copy_truck_holds(source: Path, target: Path) -> None:
-    for name in _notice_databases(source):
+    for name in notice_databases(source):
         truck_hold_backup.add(truck_hold_backup.read(source / name), target / name)
-
-
-def mark_complete(backup: Path) -> None:
-    """Record what the backup contains, so that a later loss of a part of it is noticed."""
-    (backup / FILE_LISTS).mkdir(mode=PRIVATE_FOLDER_MODE, exist_ok=True)
-    count = 0
-    for prefix in _PREFIXES:
-        _write_list(backup, prefix, names := _names(backup, prefix))
-        count += len(names)
-    databases = [*(path.name for path in _databases(backup)), *_notice_databases(backup)]
-    inventory = {"databases": databases, "files": count, "listed": True}
-    replace_file(backup / COMPLETE, json.dumps({**inventory, "time_s": int(time.time())}).encode(), PRIVATE_FILE_MODE)
 
 
 def _completed_s(backup: Path) -> int:
@@ -134,20 +107,8 @@ def _completed_s(backup: Path) -> int:
     return int(min(path.stat().st_mtime for path in (backup / COMPLETE, backup / HOLDS) if exists(path)))
 
 
-def _read_list(backup: Path, prefix: str) -> set[str]:
-    listed = read_if_present(backup / FILE_LISTS / prefix) or b""
-    return set(filter(_is_hash, listed.decode("ascii", "replace").split()))
-
-
-def _write_list(backup: Path, prefix: str, names: set[str]) -> None:
-    if names != _read_list(backup, prefix):
-        replace_file(
-            backup / FILE_LISTS / prefix, "".join(f"{each}\n" for each in sorted(names)).encode(), PRIVATE_FILE_MODE
-        )
-
-
 def _count_files(root: Path) -> int:
-    return sum(len(_names(root, prefix)) for prefix in _PREFIXES)
+    return sum(len(names_in(root, prefix)) for prefix in _PREFIXES)
 
 
 def _inventory(backup: Path) -> tuple[list[str], int, bool]:
@@ -166,14 +127,14 @@ def _inventory(backup: Path) -> tuple[list[str], int, bool]:
 def _ruined_databases(backup: Path) -> list[str]:
     """Return the names of the backup's databases that have vanished, or are no databases any more."""
     present = (name for name in (HOLDS, ERASURES, INDEX) if exists(backup / name))
-    return sorted(name for name in {*_inventory(backup)[0], *present} if not _is_database(backup / name))
+    return sorted(name for name in {*_inventory(backup)[0], *present} if not is_database(backup / name))
 
 
 def missing_files(backup: Path) -> tuple[int, list[str]]:
     """Return how many files the backup has lost since its last complete run, and their names if it listed them."""
     _, count, is_listed = _inventory(backup)
     names = [
-        name for each in _PREFIXES if is_listed for name in sorted(_read_list(backup, each) - _names(backup, each))
+        name for each in _PREFIXES if is_listed for name in sorted(read_list(backup, each) - names_in(backup, each))
     ]
     return max(len(names), count - _count_files(backup)), names  # a list may be lost with its files
 
@@ -187,60 +148,12 @@ def _is_behind(folder: Path, backup: Path) -> bool:
 
 
 def _is_paused(folder: Path) -> bool:
-    return bool(_select(folder / INDEX, "settings", "SELECT 1 FROM {} WHERE name IN (?, ?, ?)", *settings.PAUSES))
-
-
-def record_losses(index: AttachmentIndex, hashes: Iterable[bytes], is_stored: Callable[[bytes], bool]) -> None:
-    """Record the loss of indexed files that a listing lacks, unless a second look finds them."""
-    for sha256 in hashes:
-        with index.locked(sha256):
-            if index.find(sha256) is not None and not is_stored(sha256):
-                index._record_loss(sha256)
-
-
-def unheld(index: AttachmentIndex, hashes: Iterable[bytes], held: Mapping[str, int]) -> set[bytes]:
-    """Return the files of which neither a subject nor the sender is held."""
-    return {each for each in hashes if held.keys().isdisjoint({*index.subjects(each), index.sender_of(each)})}
-
-
-def _select(path: Path, table: str, sql: str, *parameters: object) -> list[Any]:
-    """A database or table that the folder's release did not have is empty."""
-    if not _is_database(path):
-        return []
-    with _database(path) as database:
-        has_table = database.execute("SELECT 1 FROM sqlite_master WHERE name = ?", (table,)).fetchall()
-        return database.execute(sql.format(table), parameters).fetchall() if has_table else []
+    return bool(select_rows(folder / INDEX, "settings", "SELECT 1 FROM {} WHERE name IN (?, ?, ?)", *settings.PAUSES))
 
 
 def _holds(root: Path) -> list[SignedRow]:
     sql = f"SELECT {', '.join(SignedRow._fields)} FROM {{}}"
-    return [SignedRow(*row) for row in _select(root / HOLDS, ERASURES, sql)]  # see `SignedRecords` for the name
-
-
-def _subjects(root: Path, name: str) -> list[str]:
-    sql = "SELECT subject FROM {} WHERE sha256 = ?"
-    return [row[0] for row in _select(root / INDEX, "about", sql, bytes.fromhex(name))]
-
-
-def held_since_s(backup: Path, name: str, held: Mapping[str, int]) -> int | None:
-    """Return since when the subject or the sender of a file in a backup has been held, or None."""
-    if not held:
-        return None
-    whose = _subjects(backup, name)
-    with suppress(LedgerError):
-        entry, content = decode_stored(bytes.fromhex(name), _read(backup, name))
-        whose += filter(None, (entry.by, subject_in(entry.kind, content)))
-    return min((held[each] for each in whose if each in held), default=None)
-
-
-def remove_unless_held(backup: Path, names: Iterable[str], held: Mapping[str, int], report: CopyReport) -> None:
-    for name in sorted(names):
-        if held_since_s(backup, name, held) is not None:
-            report.held.append(name)
-            continue
-        (backup / name[:2] / name).unlink()
-        sync(backup / name[:2])
-        report.removed += 1
+    return [SignedRow(*row) for row in select_rows(root / HOLDS, ERASURES, sql)]  # see `SignedRecords` for the name
 
 
 def _identity(root: Path) -> bytes:
@@ -265,15 +178,15 @@ def _claim(folder: Path, backup: Path) -> None:
 
 def _database_identity(path: Path) -> int:
     """Return the random number that a database shares with its copies, or 0 if it was never backed up."""
-    with _database(path) as database:
+    with open_database(path) as database:
         return int(database.execute("PRAGMA application_id").fetchone()[0])
 
 
 def _refuse_recreated(folder: Path, backup: Path) -> None:
     """Raise Misuse if the gateway has replaced a lost database with an empty one, which lacks the backup's rows."""
-    for saved in _databases(backup):
+    for saved in databases_in(backup):
         live = folder / saved.name
-        if _is_database(live) and _database_identity(saved) not in (0, _database_identity(live)):
+        if is_database(live) and _database_identity(saved) not in (0, _database_identity(live)):
             raise Misuse(
                 f"{live}: was started anew, and lacks what {saved} has: stop the gateway, move this file away and "
                 "run comity backup restore, or back up to a new folder"
@@ -283,21 +196,15 @@ def _refuse_recreated(folder: Path, backup: Path) -> None:
 def _claim_databases(folder: Path, backup: Path) -> None:
     """Give each database an identity before it is first copied. Raises Misuse if one was started anew."""
     _refuse_recreated(folder, backup)
-    for path in _databases(folder):
+    for path in databases_in(folder):
         if not _database_identity(path):
-            with _database(path) as database:
+            with open_database(path) as database:
                 database.execute(f"PRAGMA application_id = {secrets.randbelow(2**31 - 1) + 1}")
-
-
-def remove_unfinished(root: Path, prefix: str) -> None:
-    """Remove what a killed run was writing. It has no name by which an erasure could find it."""
-    for path in matching(root / prefix, ".*.part"):
-        path.unlink()
 
 
 def _back_up_prefix(folder: Path, backup: Path, prefix: str, held: Mapping[str, int], report: CopyReport) -> None:
     remove_unfinished(backup, prefix)
-    indexed, saved, present = _listed(folder, "files", prefix), _names(backup, prefix), _names(folder, prefix)
+    indexed, saved, present = _listed(folder, "files", prefix), names_in(backup, prefix), names_in(folder, prefix)
     # Read after the listing: the gateway records a deletion before it removes the file.
     deleted = _deleted(folder, prefix)
     new = present - saved - deleted
@@ -320,9 +227,9 @@ def plan_restore(backup: Path, folder: Path) -> RestorePlan:
     _check_restore(backup, folder)
     lacking, erased = _lacking_databases(backup, folder), _journaled_deletions(folder)
     index = backup if backup / INDEX in lacking else folder
-    files = (_names(backup, each) - _names(folder, each) - _deleted(index, each) - erased for each in _PREFIXES)
+    files = (names_in(backup, each) - names_in(folder, each) - _deleted(index, each) - erased for each in _PREFIXES)
     plan = RestorePlan(str(folder), sum(map(len, files)), [path.name for path in lacking])
-    for name in _notice_databases(backup):
+    for name in notice_databases(backup):
         saved = truck_hold_backup.read(backup / name)
         plan.truck_holds += truck_hold_backup.describe_returning(saved, truck_hold_backup.read(folder / name))
     return plan
@@ -332,13 +239,13 @@ def damaged_files(backup: Path, progress: Progress) -> list[str]:
     """Verify every file and database of a backup, and return the names of the damaged ones."""
     with locked(backup, BACKUP_LOCK, "another backup or restore is using it"):
         damaged = _ruined_databases(backup)
-        for path in _databases(backup):
-            with _database(path) as database:
+        for path in databases_in(backup):
+            with open_database(path) as database:
                 damaged += [path.name] if database.execute("PRAGMA quick_check").fetchall() != [("ok",)] else []
         for number, prefix in enumerate(_PREFIXES):
-            for name in sorted(_names(backup, prefix)):
+            for name in sorted(names_in(backup, prefix)):
                 try:
-                    decode_stored(bytes.fromhex(name), _read(backup, name))
+                    decode_stored(bytes.fromhex(name), read_stored(backup, name))
                 except LedgerError:
                     damaged.append(name)
             progress(number + 1, len(_PREFIXES))
@@ -351,7 +258,7 @@ def _check_restore(backup: Path, folder: Path) -> None:
             f"{backup}: is not a complete backup of attachments. If it was one, and has lost only its file "
             f"{COMPLETE}, create that as an empty file"
         )
-    if is_dir(folder) and _databases(folder) and not _continues(folder, backup):
+    if is_dir(folder) and databases_in(folder) and not _continues(folder, backup):
         if _identity(folder) and not _identity(backup):
             raise Misuse(f"{backup}: has no {IDENTITY}. If it is the backup of {folder}, copy that file from there")
         raise Misuse(f"{folder}: was started empty, and lacks the backup's holds and erasures: move it away first")
@@ -360,12 +267,12 @@ def _check_restore(backup: Path, folder: Path) -> None:
 
 def _lacking_databases(backup: Path, folder: Path) -> list[Path]:
     """A database that has survived is newer than the backup's."""
-    return [path for path in _databases(backup) if not _is_database(folder / path.name)]
+    return [path for path in databases_in(backup) if not is_database(folder / path.name)]
 
 
 def _journaled_deletions(folder: Path) -> set[str]:
     """Return the deletions that a folder without its index still knows."""
-    entries = () if _is_database(folder / INDEX) else matching(folder / JOURNAL / DELETIONS, "*/*")
+    entries = () if is_database(folder / INDEX) else matching(folder / JOURNAL / DELETIONS, "*/*")
     return {row[0] for path in entries for row in rows_of(DELETIONS, path.name, path.read_bytes())}
 
 
@@ -384,7 +291,7 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         replace_file(folder / IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
         erased = _journaled_deletions(folder)
         lacking = _lacking_databases(backup, folder)
-        report.damaged = [name for name in _ruined_databases(backup) if not _is_database(folder / name)]
+        report.damaged = [name for name in _ruined_databases(backup) if not is_database(folder / name)]
         # The holds come last: a run that is interrupted before the pause is set still finds them lacking.
         report.databases = _copy_databases([path for path in lacking if path.name != HOLDS], folder)
         if INDEX in report.damaged:
@@ -401,7 +308,7 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         _forget_lost_journals(folder)
         for number, prefix in enumerate(_PREFIXES):
             remove_unfinished(folder, prefix)
-            for name in sorted(_names(backup, prefix) - _names(folder, prefix) - _deleted(folder, prefix) - erased):
+            for name in sorted(names_in(backup, prefix) - names_in(folder, prefix) - _deleted(folder, prefix) - erased):
                 _copy_file(backup, folder, name, report)
             progress(number + 1, len(_PREFIXES))
     return report
@@ -409,13 +316,13 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
 
 def pause_if_holds_are_lost(folder: Path) -> None:
     """Pause deletion in a used folder that has lost both records of its holds, so that no comparison would notice."""
-    if not _is_database(folder / HOLDS) and not any(matching(folder / JOURNAL / HOLDS, "*/*")):
+    if not is_database(folder / HOLDS) and not any(matching(folder / JOURNAL / HOLDS, "*/*")):
         AttachmentIndex(folder / INDEX).close()  # it may be lost too
         _await_confirmation(folder, 0)
 
 
 def _await_confirmation(folder: Path, backup_s: int) -> None:
-    with _database(folder / INDEX) as index, index:
+    with open_database(folder / INDEX) as index, index:
         index.execute(settings.TABLE)
         settings.set_default(index, settings.RESTORED_S, str(backup_s))
 
@@ -423,15 +330,15 @@ def _await_confirmation(folder: Path, backup_s: int) -> None:
 def _forget_lost_journals(folder: Path) -> None:
     """A backup has no journals. The gateway writes them anew, and must not take their absence for a rollback."""
     for journal, name in ((HOLDS, HOLDS), (ERASURES, ERASURES), (DELETIONS, INDEX)):
-        if _is_database(folder / name) and not exists(folder / JOURNAL / journal):
-            with _database(folder / name) as database, database:
+        if is_database(folder / name) and not exists(folder / JOURNAL / journal):
+            with open_database(folder / name) as database, database:
                 database.execute(settings.TABLE)
                 settings.remove_setting(database, f"{settings.JOURNAL} {journal}")
 
 
 def _request_reconciliation(folder: Path) -> None:
     """Have the next start compare the index with the files."""
-    with _database(folder / INDEX) as index, index:
+    with open_database(folder / INDEX) as index, index:
         index.execute(settings.TABLE)
         settings.remove_setting(index, settings.RECONCILED_S)
 
@@ -446,33 +353,11 @@ def _continues(folder: Path, backup: Path) -> bool:
     )
 
 
-def has_content(folder: Path) -> bool:
-    return is_dir(folder) and any(path.name not in (LOST_AND_FOUND, BACKUP_LOCK) for path in folder.iterdir())
-
-
-@contextmanager
-def locked(folder: Path, name: str, advice: str) -> Iterator[None]:
-    folder.mkdir(mode=PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
-    with (folder / name).open("ab") as lock:
-        try:
-            lock_exclusively(lock)
-        except OSError as error:
-            raise OSError(error.errno, f"is in use: {advice}", str(folder)) from error
-        yield
-
-
-def _names(root: Path, prefix: str) -> set[str]:
-    try:
-        return set(filter(_is_hash, os.listdir(root / prefix)))
-    except FileNotFoundError:
-        return set()
-
-
 def _deleted(root: Path, prefix: str) -> set[str]:
     if not exists(root / INDEX):
         return set()
     bounds = bytes.fromhex(prefix), bytes.fromhex(prefix) + b"\xff" * 31
-    with _database(root / INDEX) as index:
+    with open_database(root / INDEX) as index:
         return {row[0].hex() for row in index.execute("SELECT * FROM deleted WHERE sha256 BETWEEN ? AND ?", bounds)}
 
 
@@ -482,55 +367,15 @@ def _pending(root: Path, prefix: str) -> set[str]:
 
 def _listed(root: Path, table: str, prefix: str) -> set[str]:
     sql, start = "SELECT sha256 FROM {} WHERE sha256 BETWEEN ? AND ?", bytes.fromhex(prefix)
-    return {row[0].hex() for row in _select(root / INDEX, table, sql, start, start + b"\xff" * 31)}
-
-
-def _read(root: Path, name: str) -> bytes:
-    with (root / name[:2] / name).open("rb") as file:
-        return file.read(MAX_STORED_BYTES + 1)
+    return {row[0].hex() for row in select_rows(root / INDEX, table, sql, start, start + b"\xff" * 31)}
 
 
 def _copy_file(source: Path, target: Path, name: str, report: CopyReport) -> None:
     try:
-        raw = _read(source, name)
+        raw = read_stored(source, name)
     except FileNotFoundError:
         return  # deleted since the listing
     save_verified(raw, target, name, report)
-
-
-def save_verified(raw: bytes, target: Path, name: str, report: CopyReport) -> None:
-    """Write a stored file into a folder, or report it as damaged."""
-    try:
-        _, content = decode_stored(bytes.fromhex(name), raw)
-    except LedgerError:
-        report.damaged.append(name)
-        return
-    if not exists(target / name[:2]):
-        (target / name[:2]).mkdir(mode=PRIVATE_FOLDER_MODE)
-        sync(target)
-    replace_file(target / name[:2] / name, raw, PRIVATE_FILE_MODE)
-    report.copied += 1
-    report.copied_bytes += len(content)
-
-
-@contextmanager
-def _database(path: Path) -> Iterator[sqlite3.Connection]:
-    try:
-        with closing(sqlite3.connect(path, timeout=_BUSY_TIMEOUT_S)) as connection:
-            yield connection
-    except sqlite3.Error as error:
-        raise OSError(EIO, str(error), str(path)) from error
-
-
-def _is_database(path: Path) -> bool:
-    if not is_file(path) or path.name.startswith("."):
-        return False
-    with path.open("rb") as file:
-        return file.read(len(_SQLITE_HEADER)) == _SQLITE_HEADER
-
-
-def _databases(root: Path) -> list[Path]:
-    return sorted(filter(_is_database, root.iterdir()), key=lambda path: (path.name == INDEX, path.name))
 
 
 def _copy_databases(paths: list[Path], target: Path) -> int:
@@ -539,7 +384,7 @@ def _copy_databases(paths: list[Path], target: Path) -> int:
         partial = target / f".{path.name}.part"
         partial.unlink(missing_ok=True)
         partial.touch(PRIVATE_FILE_MODE)
-        with _database(path) as original, _database(partial) as copy:
+        with open_database(path) as original, open_database(partial) as copy:
             original.backup(copy)
         sync(partial)
         # SQLite would apply the journal of the database that was here before.

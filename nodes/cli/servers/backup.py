@@ -51,9 +51,9 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity._api.gateway.config import GatewayConfig
-    from comity._api.gateway.files.backup import CopyReport
     from comity._api.gateway.files.restore_plan import RestorePlan
     from comity._api.gateway.files.storage.interfaces import Database
+    from comity._api.gateway.files.transfer.backup_folder import CopyReport
     from comity._api.gateway.files.transfer.shared_state import SharedState
     from comity._api.gateway.files.transfer.tables import StateTables
 
@@ -141,8 +141,8 @@ def _accept_losses(place: Path | SharedState, names: list[str]) -> None:
 
 def _warn_of_accepted(place: Path | SharedState, names: list[str]) -> None:
     from comity._api.gateway.files.attachment_index import AttachmentIndex
-    from comity._api.gateway.files.backup import unheld
     from comity._api.gateway.files.signed_rows import HOLDS, held_subjects
+    from comity._api.gateway.files.transfer.backup_folder import unheld
 
     hashes = set(map(bytes.fromhex, names))
     with _tables(place) as tables, _index_database(place) as database:

@@ -18,10 +18,8 @@ from pathlib import Path
 from typing import NamedTuple, NoReturn
 
 from comity._api.gateway.config import AttachmentLimits
-from comity._api.gateway.files import backup as _backup
 from comity._api.gateway.files import truck_hold_backup
 from comity._api.gateway.files.attachment_index import AttachmentIndex
-from comity._api.gateway.files.backup import CopyReport, Progress
 from comity._api.gateway.files.journals import DELETIONS, end_disagreement, end_pause, pause, signed_row
 from comity._api.gateway.files.notices import LASTING_KINDS, NoticeStore
 from comity._api.gateway.files.opening_log import OpeningLog
@@ -52,7 +50,8 @@ from comity._api.gateway.files.storage.settings import (
 )
 from comity._api.gateway.files.storage.sqlite import SqliteDatabase
 from comity._api.gateway.files.store import INDEX, AttachmentStore
-from comity._api.gateway.files.transfer import records
+from comity._api.gateway.files.transfer import backup_folder, records
+from comity._api.gateway.files.transfer.backup_folder import CopyReport, Progress
 from comity._api.gateway.files.transfer.move_in import MoveReport, merge_files, merge_records
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder, database_file, locked_folder, name_in_folder
@@ -103,10 +102,10 @@ def _write_manifest(backup: Path, manifest: _Manifest) -> None:
 def back_up(shared: SharedState, backup: Path, authority: str, progress: Progress) -> CopyReport:
     """Bring `backup` up to date. Raises Misuse or OSError."""
     began_s, report = int(time.time()), CopyReport()
-    if _read_manifest(backup) is None and _backup.has_content(backup):
+    if _read_manifest(backup) is None and backup_folder.has_content(backup):
         raise Misuse(f"{backup}: is neither empty nor a backup of shared storage: move it away, or name a new folder")
     with (
-        _backup.locked(backup, _backup.BACKUP_LOCK, "another backup or restore is using it"),
+        backup_folder.locked(backup, backup_folder.BACKUP_LOCK, "another backup or restore is using it"),
         closing(SourceFolder(backup, authority)) as saved,
     ):
         manifest = _read_manifest(backup) or _start(shared, backup)
@@ -139,7 +138,7 @@ def back_up(shared: SharedState, backup: Path, authority: str, progress: Progres
         )
         shared.set_setting(manifest.setting, str(manifest.runs))
         _write_manifest(backup, manifest)
-        _backup.mark_complete(backup)
+        backup_folder.mark_complete(backup)
     return report
 
 
@@ -155,7 +154,7 @@ def _start(shared: SharedState, backup: Path) -> _Manifest:
     manifest = _Manifest(secrets.token_hex(16), shared.storage.owner, "", 0, 0)
     _write_manifest(backup, manifest)
     # Keeps a gateway with a folder of its own from backing up over this one.
-    replace_file(backup / _backup.IDENTITY, manifest.name.encode(), PRIVATE_FILE_MODE)
+    replace_file(backup / backup_folder.IDENTITY, manifest.name.encode(), PRIVATE_FILE_MODE)
     return manifest
 
 
@@ -194,19 +193,19 @@ def _save_files(
     report: CopyReport,
 ) -> None:
     prefix = f"{first_byte:02x}"
-    _backup.remove_unfinished(saved.root, prefix)
+    backup_folder.remove_unfinished(saved.root, prefix)
     # In this order: a file is stored before it is indexed, and its deletion is recorded before it is removed.
     indexed, present = shared.indexed(first_byte), set(shared.hashes(first_byte))
     deleted, have = shared.deleted(first_byte), set(saved.hashes(first_byte))
     # Only a read tells: a store may go on listing a deleted key.
     removed = (each for each in have & deleted.keys() if each not in present or shared.blobs.read(each, 0, 1) is None)
     if have & deleted.keys() and not shared.journals.is_paused():
-        _backup.remove_unless_held(saved.root, map(bytes.hex, removed), held, report)
+        backup_folder.remove_unless_held(saved.root, map(bytes.hex, removed), held, report)
     new, deferred = present - have - deleted.keys(), shared.pending_deletions(first_byte)
-    for sha256 in sorted(new - _backup.unheld(shared.index, new & deferred.keys(), held)):
+    for sha256 in sorted(new - backup_folder.unheld(shared.index, new & deferred.keys(), held)):
         if (stored := shared.blobs.read(sha256, 0, MAX_STORED_BYTES + 1)) is not None:
-            _backup.save_verified(stored.data, saved.root, sha256.hex(), report)
-    _backup.record_losses(shared.index, indexed - present, lambda each: shared.blobs.read(each, 0, 1) is not None)
+            backup_folder.save_verified(stored.data, saved.root, sha256.hex(), report)
+    backup_folder.record_losses(shared.index, indexed - present, lambda each: shared.blobs.read(each, 0, 1) is not None)
     if any(_is_unknown(shared, each) for each in present - indexed - deleted.keys()):
         shared.set_setting(RECONCILED_DATABASE, None)  # no erasure relies on the index until it is reconciled
     vanished = have - present - deleted.keys()
@@ -302,7 +301,7 @@ def _may_have_been_held(saved: SourceFolder, known: list[SignedRow]) -> Callable
     has_late_holds, held = bool(legal_holds_in_force(rows) - {row.id for row in known}), held_subjects(rows)
 
     def test(sha256: bytes, deleted_s: int) -> bool:
-        since_s = _backup.held_since_s(saved.root, sha256.hex(), held)
+        since_s = backup_folder.held_since_s(saved.root, sha256.hex(), held)
         return has_late_holds or (since_s is not None and since_s < deleted_s)
 
     return test

@@ -40,12 +40,12 @@ from dataclasses import dataclass, field
 from itertools import chain
 
 from comity._api.gateway.files.attachment_index import IndexedFile
-from comity._api.gateway.files.backup import Progress
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, legal_holds_in_force
 from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES, AttachmentInfo, decode_stored
 from comity._api.gateway.files.storage.interfaces import BUCKET, StorageUnavailable, hash_in
 from comity._api.gateway.files.store import subject_in
 from comity._api.gateway.files.transfer import records
+from comity._api.gateway.files.transfer.backup_folder import Progress
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder
 from comity._api.gateway.files.transfer.tables import FIRST_BYTES

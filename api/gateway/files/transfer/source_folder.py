@@ -12,12 +12,12 @@ from errno import EIO
 from pathlib import Path
 from typing import Any
 
-from comity._api.gateway.files.backup import BACKUP_LOCK, COMPLETE, GATEWAY_LOCK
 from comity._api.gateway.files.notices import SHARED
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS
 from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES
 from comity._api.gateway.files.storage.interfaces import hash_in
 from comity._api.gateway.files.store import DAMAGED, INDEX
+from comity._api.gateway.files.transfer.backup_folder import BACKUP_LOCK, COMPLETE, GATEWAY_LOCK
 from comity._api.gateway.files.transfer.tables import OPENINGS, StateTables
 from comity._ledger.errors import Misuse
 from comity._ledger.paths import exists, is_symlink, matching
