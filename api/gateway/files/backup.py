@@ -3,15 +3,13 @@
 A backup has the layout of the folder. Every file is verified when it is copied, and the databases (index, holds,
 erasures, openings) are consistent snapshots. A run can be interrupted at any time.
 
-Guarantees: a file leaves the backup only if the gateway has recorded its deletion and removed it, and no hold stands on
-its subject or sender. So erasures reach the backup and accidents do not. If the gateway's folder has lost files, holds
-or deletions, or it or one of its databases was started anew, the backup keeps its own databases. A folder that is
-behind its backup, or whose holds were restored from it, is paused (`api.gateway.files.journals`).
+Guarantees: those of `api.gateway.files.transfer.backup_folder`, which copies the files. If the gateway's folder has
+lost files, holds or deletions, or it or one of its databases was started anew, the backup keeps its own databases. A
+folder that is behind its backup, or whose holds were restored from it, is paused (`api.gateway.files.journals`).
 """
 
 import json
 import secrets
-from collections.abc import Mapping
 from contextlib import closing, suppress
 from pathlib import Path
 
@@ -24,7 +22,7 @@ from comity._api.gateway.files.storage import settings
 from comity._api.gateway.files.storage.file_format import decode_stored
 from comity._api.gateway.files.storage.folder import JOURNAL
 from comity._api.gateway.files.storage.journal import rows_of
-from comity._api.gateway.files.store import DAMAGED, INDEX
+from comity._api.gateway.files.store import INDEX
 from comity._api.gateway.files.transfer.backup_folder import (
     BACKUP_LOCK,
     COMPLETE,
@@ -42,14 +40,13 @@ from comity._api.gateway.files.transfer.backup_folder import (
     open_database,
     read_list,
     read_stored,
-    record_losses,
     remove_unfinished,
-    remove_unless_held,
+    save_files,
     save_verified,
     select_rows,
     subjects_of,
-    unheld,
 )
+from comity._api.gateway.files.transfer.source_folder import SourceFolder
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, sync
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.paths import exists, is_dir, is_file, matching, read_if_present
@@ -71,9 +68,12 @@ def back_up(folder: Path, backup: Path, progress: Progress) -> CopyReport:
             with closing(AttachmentIndex(folder / INDEX)) as live:
                 pause(live._database)
         held = held_subjects(_holds(folder) + _holds(backup))
-        for number, prefix in enumerate(_PREFIXES):
-            _back_up_prefix(folder, backup, prefix, held, report)
-            progress(number + 1, len(_PREFIXES))
+        with closing(SourceFolder(folder, "")) as store:
+            for number, prefix in enumerate(_PREFIXES):
+                listing = save_files(store, backup, int(prefix, 16), held, report)
+                recorded = map(bytes.hex, listing.deleted.keys() | listing.pending.keys())
+                report.lost += sorted(_deleted(backup, prefix).difference(recorded, report.lost))
+                progress(number + 1, len(_PREFIXES))
         if _identity(backup) in (b"", _identity(folder)):  # a lost file must not keep a hold out of the backup
             _copy_truck_holds(folder, backup)
         if not report.lost:
@@ -147,10 +147,6 @@ def _is_behind(folder: Path, backup: Path) -> bool:
     return bool(_identity(backup)) and (_lacks_holds(folder, backup) or not _continues(folder, backup))
 
 
-def _is_paused(folder: Path) -> bool:
-    return bool(select_rows(folder / INDEX, "settings", "SELECT 1 FROM {} WHERE name IN (?, ?, ?)", *settings.PAUSES))
-
-
 def _holds(root: Path) -> list[SignedRow]:
     sql = f"SELECT {', '.join(SignedRow._fields)} FROM {{}}"
     return [SignedRow(*row) for row in select_rows(root / HOLDS, ERASURES, sql)]  # see `SignedRecords` for the name
@@ -200,26 +196,6 @@ def _claim_databases(folder: Path, backup: Path) -> None:
         if not _database_identity(path):
             with open_database(path) as database:
                 database.execute(f"PRAGMA application_id = {secrets.randbelow(2**31 - 1) + 1}")
-
-
-def _back_up_prefix(folder: Path, backup: Path, prefix: str, held: Mapping[str, int], report: CopyReport) -> None:
-    remove_unfinished(backup, prefix)
-    indexed, saved, present = _listed(folder, "files", prefix), names_in(backup, prefix), names_in(folder, prefix)
-    # Read after the listing: the gateway records a deletion before it removes the file.
-    deleted = _deleted(folder, prefix)
-    new = present - saved - deleted
-    if pending := new and new & _pending(folder, prefix):
-        with closing(AttachmentIndex(folder / INDEX)) as index:
-            new -= {each.hex() for each in unheld(index, map(bytes.fromhex, pending), held)}
-    for name in sorted(new):
-        _copy_file(folder, backup, name, report)
-    if (removed := (saved & deleted) - present) and not _is_paused(folder):
-        remove_unless_held(backup, removed, held, report)
-    if absent := indexed - present:
-        with closing(AttachmentIndex(folder / INDEX)) as index:
-            record_losses(index, map(bytes.fromhex, absent), lambda each: exists(folder / prefix / each.hex()))
-    vanished = {name for name in saved - present - deleted if not exists(folder / DAMAGED / name)}
-    report.lost += sorted(vanished | (_deleted(backup, prefix) - deleted - _pending(folder, prefix)))
 
 
 def plan_restore(backup: Path, folder: Path) -> RestorePlan:
@@ -287,6 +263,7 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
     with (
         locked(folder, GATEWAY_LOCK, "stop the gateway first"),
         locked(backup, BACKUP_LOCK, "another backup or restore is using it"),
+        closing(SourceFolder(backup, "")) as saved,
     ):
         replace_file(folder / IDENTITY, _identity(backup), PRIVATE_FILE_MODE)
         erased = _journaled_deletions(folder)
@@ -309,7 +286,8 @@ def restore(backup: Path, folder: Path, progress: Progress) -> CopyReport:
         for number, prefix in enumerate(_PREFIXES):
             remove_unfinished(folder, prefix)
             for name in sorted(names_in(backup, prefix) - names_in(folder, prefix) - _deleted(folder, prefix) - erased):
-                _copy_file(backup, folder, name, report)
+                if (raw := saved.read_stored(bytes.fromhex(name))) is not None:
+                    save_verified(raw, folder, name, report)
             progress(number + 1, len(_PREFIXES))
     return report
 
@@ -362,20 +340,8 @@ def _deleted(root: Path, prefix: str) -> set[str]:
 
 
 def _pending(root: Path, prefix: str) -> set[str]:
-    return _listed(root, "pending_deletions", prefix)
-
-
-def _listed(root: Path, table: str, prefix: str) -> set[str]:
     sql, start = "SELECT sha256 FROM {} WHERE sha256 BETWEEN ? AND ?", bytes.fromhex(prefix)
-    return {row[0].hex() for row in select_rows(root / INDEX, table, sql, start, start + b"\xff" * 31)}
-
-
-def _copy_file(source: Path, target: Path, name: str, report: CopyReport) -> None:
-    try:
-        raw = read_stored(source, name)
-    except FileNotFoundError:
-        return  # deleted since the listing
-    save_verified(raw, target, name, report)
+    return {row[0].hex() for row in select_rows(root / INDEX, "pending_deletions", sql, start, start + b"\xff" * 31)}
 
 
 def _copy_databases(paths: list[Path], target: Path) -> int:

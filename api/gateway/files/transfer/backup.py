@@ -3,10 +3,10 @@
 The backup has the layout of a gateway's folder. Each run is counted in the database and in the backup, so both
 directions can tell whether the database still has everything since the last run.
 
-Guarantees: a file leaves the backup only if the database has recorded its deletion, the bucket no longer has it, and no
-hold stands on its subject or sender. A database that was lost or rolled back changes nothing in the backup. A restore
-follows the rule in `api.gateway.files.journals`. A database that is found behind the backup is paused, and stays so
-after the restore, until the operator confirms that no hold is missing.
+Guarantees: those of `api.gateway.files.transfer.backup_folder`, which copies the files. A database that was lost or
+rolled back changes nothing in the backup. A restore follows the rule in `api.gateway.files.journals`. A database that
+is found behind the backup is paused, and stays so after the restore, until the operator confirms that no hold is
+missing.
 """
 
 import json
@@ -33,7 +33,6 @@ from comity._api.gateway.files.signed_rows import (
     held_subjects,
     legal_holds_in_force,
 )
-from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES
 from comity._api.gateway.files.storage.missing_files import (
     keep_missing,
     missing_files,
@@ -192,24 +191,9 @@ def _save_files(
     held: dict[str, int],
     report: CopyReport,
 ) -> None:
-    prefix = f"{first_byte:02x}"
-    backup_folder.remove_unfinished(saved.root, prefix)
-    # In this order: a file is stored before it is indexed, and its deletion is recorded before it is removed.
-    indexed, present = shared.indexed(first_byte), set(shared.hashes(first_byte))
-    deleted, have = shared.deleted(first_byte), set(saved.hashes(first_byte))
-    # Only a read tells: a store may go on listing a deleted key.
-    removed = (each for each in have & deleted.keys() if each not in present or shared.blobs.read(each, 0, 1) is None)
-    if have & deleted.keys() and not shared.journals.is_paused():
-        backup_folder.remove_unless_held(saved.root, map(bytes.hex, removed), held, report)
-    new, deferred = present - have - deleted.keys(), shared.pending_deletions(first_byte)
-    for sha256 in sorted(new - backup_folder.unheld(shared.index, new & deferred.keys(), held)):
-        if (stored := shared.blobs.read(sha256, 0, MAX_STORED_BYTES + 1)) is not None:
-            backup_folder.save_verified(stored.data, saved.root, sha256.hex(), report)
-    backup_folder.record_losses(shared.index, indexed - present, lambda each: shared.blobs.read(each, 0, 1) is not None)
+    indexed, present, deleted, deferred = backup_folder.save_files(shared, saved.root, first_byte, held, report)
     if any(_is_unknown(shared, each) for each in present - indexed - deleted.keys()):
         shared.set_setting(RECONCILED_DATABASE, None)  # no erasure relies on the index until it is reconciled
-    vanished = have - present - deleted.keys()
-    report.lost += sorted(each.hex() for each in vanished if not shared.blobs.is_quarantined(each))
 
     deletions = sorted(deleted.items() - saved.deleted(first_byte).items())
     pending = deferred.items() - saved.pending_deletions(first_byte).items()

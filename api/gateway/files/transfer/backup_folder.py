@@ -1,4 +1,12 @@
-"""The folder of a backup, which has the same layout for both kinds of store."""
+"""Copies the files of a gateway's folder or of a bucket to a backup, which has the same layout for both.
+
+Guarantees: every file is verified when it is copied. A file leaves the backup only if the store has recorded its
+deletion and removed it, deletion is not paused, and no hold stands on its subject or sender. So erasures reach the
+backup and accidents do not.
+
+The records differ: `api.gateway.files.backup` takes snapshots of a folder's databases, and
+`api.gateway.files.transfer.backup` copies rows from the shared one.
+"""
 
 import json
 import os
@@ -10,12 +18,13 @@ from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from errno import EIO
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from comity._api.gateway.files import truck_hold_backup
 from comity._api.gateway.files.attachment_index import AttachmentIndex
 from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES, decode_stored
 from comity._api.gateway.files.store import INDEX, subject_in
+from comity._api.gateway.files.transfer.tables import StateTables
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, lock_exclusively, replace_file, sync
 from comity._ledger.errors import LedgerError
 from comity._ledger.paths import LOST_AND_FOUND, exists, is_dir, is_file, matching, read_if_present
@@ -32,7 +41,7 @@ IDENTITY = "backup-identity"
 BACKUP_LOCK = "backup-lock"
 GATEWAY_LOCK = "lock"
 _SQLITE_HEADER = b"SQLite format 3\0"
-_BUSY_TIMEOUT_S = 60.0
+BUSY_TIMEOUT_S = 60.0
 _PREFIXES = tuple(f"{number:02x}" for number in range(256))
 _is_hash = re.compile(r"[0-9a-f]{64}").fullmatch
 
@@ -53,6 +62,57 @@ class CopyReport:
     unrecoverable: list[str] = field(default_factory=list)
     # Deleted files that stay in the backup while a hold stands.
     held: list[str] = field(default_factory=list)
+
+
+class Listing(NamedTuple):
+    """What a store had of the files with one first byte. The times are those of the deletions."""
+
+    indexed: set[bytes]
+    present: set[bytes]
+    deleted: dict[bytes, int]
+    pending: dict[bytes, int]
+
+
+def save_files(
+    store: StateTables, backup: Path, first_byte: int, held: Mapping[str, int], report: CopyReport
+) -> Listing:
+    """Bring the backup's files with this first byte up to date, and record the store's losses in its index."""
+    prefix = f"{first_byte:02x}"
+    remove_unfinished(backup, prefix)
+    saved = set(map(bytes.fromhex, names_in(backup, prefix)))
+    # In this order: a file is stored before it is indexed, and its deletion is recorded before it is removed.
+    indexed, present = store.indexed(first_byte), set(store.hashes(first_byte))
+    deleted, pending = store.deleted(first_byte), store.pending_deletions(first_byte)
+
+    if saved & deleted.keys() and not store.is_paused():
+        for sha256 in sorted(saved & deleted.keys()):
+            # Only a read tells: a bucket may go on listing a deleted key.
+            if sha256 not in present or store.read_stored(sha256, 1) is None:
+                _remove_unless_held(backup, sha256.hex(), held, report)
+
+    new = present - saved - deleted.keys()
+    if new & pending.keys():
+        with store.open_index() as index:
+            new -= unheld(index, new & pending.keys(), held)
+    for sha256 in sorted(new):
+        if (raw := store.read_stored(sha256)) is not None:
+            save_verified(raw, backup, sha256.hex(), report)
+
+    for sha256 in indexed - present:
+        with store.open_index() as index, index.locked(sha256):
+            if index.find(sha256) is not None and store.read_stored(sha256, 1) is None:
+                index._record_loss(sha256)
+    report.lost += sorted(each.hex() for each in saved - present - deleted.keys() if not store.is_quarantined(each))
+    return Listing(indexed, present, deleted, pending)
+
+
+def _remove_unless_held(backup: Path, name: str, held: Mapping[str, int], report: CopyReport) -> None:
+    if held_since_s(backup, name, held) is not None:
+        report.held.append(name)
+        return
+    (backup / name[:2] / name).unlink()
+    sync(backup / name[:2])
+    report.removed += 1
 
 
 def has_content(folder: Path) -> bool:
@@ -77,9 +137,9 @@ def names_in(root: Path, prefix: str) -> set[str]:
         return set()
 
 
-def read_stored(root: Path, name: str) -> bytes:
+def read_stored(root: Path, name: str, length: int = MAX_STORED_BYTES + 1) -> bytes:
     with (root / name[:2] / name).open("rb") as file:
-        return file.read(MAX_STORED_BYTES + 1)
+        return file.read(length)
 
 
 def save_verified(raw: bytes, target: Path, name: str, report: CopyReport) -> None:
@@ -127,14 +187,6 @@ def _write_list(backup: Path, prefix: str, names: set[str]) -> None:
         )
 
 
-def record_losses(index: AttachmentIndex, hashes: Iterable[bytes], is_stored: Callable[[bytes], bool]) -> None:
-    """Record the loss of indexed files that a listing lacks, unless a second look finds them."""
-    for sha256 in hashes:
-        with index.locked(sha256):
-            if index.find(sha256) is not None and not is_stored(sha256):
-                index._record_loss(sha256)
-
-
 def unheld(index: AttachmentIndex, hashes: Iterable[bytes], held: Mapping[str, int]) -> set[bytes]:
     """Return the files of which neither a subject nor the sender is held."""
     return {each for each in hashes if held.keys().isdisjoint({*index.subjects(each), index.sender_of(each)})}
@@ -149,16 +201,6 @@ def held_since_s(backup: Path, name: str, held: Mapping[str, int]) -> int | None
         entry, content = decode_stored(bytes.fromhex(name), read_stored(backup, name))
         whose += filter(None, (entry.by, subject_in(entry.kind, content)))
     return min((held[each] for each in whose if each in held), default=None)
-
-
-def remove_unless_held(backup: Path, names: Iterable[str], held: Mapping[str, int], report: CopyReport) -> None:
-    for name in sorted(names):
-        if held_since_s(backup, name, held) is not None:
-            report.held.append(name)
-            continue
-        (backup / name[:2] / name).unlink()
-        sync(backup / name[:2])
-        report.removed += 1
 
 
 def subjects_of(root: Path, name: str) -> list[str]:
@@ -178,7 +220,7 @@ def select_rows(path: Path, table: str, sql: str, *parameters: object) -> list[A
 @contextmanager
 def open_database(path: Path) -> Iterator[sqlite3.Connection]:
     try:
-        with closing(sqlite3.connect(path, timeout=_BUSY_TIMEOUT_S)) as connection:
+        with closing(sqlite3.connect(path, timeout=BUSY_TIMEOUT_S)) as connection:
             yield connection
     except sqlite3.Error as error:
         raise OSError(EIO, str(error), str(path)) from error

@@ -1,6 +1,7 @@
 """An operator's direct access to the shared database and bucket. Gateways may be using them meanwhile."""
 
 from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 # First, because the command line names the missing extra by this module's library.
@@ -13,6 +14,7 @@ from comity._api.gateway.files.notices import TABLES as _NOTICE_TABLES
 from comity._api.gateway.files.signed_records import SignedRecords
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow
 from comity._api.gateway.files.storage import settings
+from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES
 from comity._api.gateway.files.storage.interfaces import Database
 from comity._api.gateway.files.storage.postgres import PostgresDatabase
 from comity._api.gateway.files.storage.sqlite import SqliteDatabase
@@ -49,6 +51,16 @@ class SharedState(StateTables):
 
     def hashes(self, first_byte: int) -> Iterator[bytes]:
         return self.blobs.hashes(first_byte)
+
+    def read_stored(self, sha256: bytes, length: int = MAX_STORED_BYTES + 1) -> bytes | None:
+        stored = self.blobs.read(sha256, 0, length)
+        return None if stored is None else stored.data
+
+    def is_quarantined(self, sha256: bytes) -> bool:
+        return self.blobs.is_quarantined(sha256)
+
+    def open_index(self) -> AbstractContextManager[AttachmentIndex]:
+        return nullcontext(self.index)
 
     def setting(self, name: str) -> str | None:
         with self.database.transaction() as db:

@@ -1,4 +1,4 @@
-"""Reads an attachments folder of any release, or a backup, without changing or upgrading it.
+"""Reads an attachments folder of any release, or a backup, without changing it. Only `open_index` writes.
 
 Release 0.1.0 has only files. Release 0.2.0 adds the index, holds, erasures and notices, and 0.3.0 the log of openings.
 """
@@ -7,17 +7,24 @@ import fcntl
 import os
 import sqlite3
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
 from errno import EIO
 from pathlib import Path
 from typing import Any
 
+from comity._api.gateway.files.attachment_index import AttachmentIndex
 from comity._api.gateway.files.notices import SHARED
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS
 from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES
 from comity._api.gateway.files.storage.interfaces import hash_in
 from comity._api.gateway.files.store import DAMAGED, INDEX
-from comity._api.gateway.files.transfer.backup_folder import BACKUP_LOCK, COMPLETE, GATEWAY_LOCK
+from comity._api.gateway.files.transfer.backup_folder import (
+    BACKUP_LOCK,
+    BUSY_TIMEOUT_S,
+    COMPLETE,
+    GATEWAY_LOCK,
+    read_stored,
+)
 from comity._api.gateway.files.transfer.tables import OPENINGS, StateTables
 from comity._ledger.errors import Misuse
 from comity._ledger.paths import exists, is_symlink, matching
@@ -56,7 +63,8 @@ class SourceFolder(StateTables):
         try:
             if path not in self._connections:
                 # Not read-only: SQLite must be able to roll back what a killed gateway was writing.
-                self._connections[path] = sqlite3.connect(f"{path.resolve().as_uri()}?mode=rw", uri=True)
+                address = f"{path.resolve().as_uri()}?mode=rw"
+                self._connections[path] = sqlite3.connect(address, timeout=BUSY_TIMEOUT_S, uri=True)
             db = self._connections[path]
             if not db.execute("SELECT 1 FROM sqlite_master WHERE name = ?", (name,)).fetchall():
                 return []
@@ -74,9 +82,20 @@ class SourceFolder(StateTables):
         with suppress(FileNotFoundError):
             yield from filter(None, map(hash_in, os.listdir(self.root / folder)))
 
+    def is_quarantined(self, sha256: bytes) -> bool:
+        return exists(self.root / DAMAGED / sha256.hex())
+
     def read(self, sha256: bytes) -> bytes:
-        with (self.root / sha256[:1].hex() / sha256.hex()).open("rb") as file:
-            return file.read(MAX_STORED_BYTES + 1)
+        return read_stored(self.root, sha256.hex())
+
+    def read_stored(self, sha256: bytes, length: int = MAX_STORED_BYTES + 1) -> bytes | None:
+        try:
+            return read_stored(self.root, sha256.hex(), length)
+        except FileNotFoundError:
+            return None
+
+    def open_index(self) -> AbstractContextManager[AttachmentIndex]:
+        return closing(AttachmentIndex(self.root / INDEX))
 
 
 @contextmanager

@@ -2,12 +2,16 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager
 from typing import Any
 
 from comity._api.documents.attachments.erasure import parse_erasure
+from comity._api.gateway.files.attachment_index import AttachmentIndex
 from comity._api.gateway.files.opening_log import LoggedOpening
 from comity._api.gateway.files.signed_rows import ERASURES, SignedRow
+from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES
 from comity._api.gateway.files.storage.losses import losses_in
+from comity._api.gateway.files.storage.settings import PAUSES
 
 OPENINGS = "openings"
 FIRST_BYTES = range(256)
@@ -23,6 +27,20 @@ class StateTables(ABC):
     @abstractmethod
     def hashes(self, first_byte: int) -> Iterator[bytes]:
         """List the stored files themselves, whatever the index says."""
+
+    @abstractmethod
+    def read_stored(self, sha256: bytes, length: int = MAX_STORED_BYTES + 1) -> bytes | None:
+        """Return the start of a stored file, with its header, or None if it is absent."""
+
+    @abstractmethod
+    def is_quarantined(self, sha256: bytes) -> bool: ...
+
+    @abstractmethod
+    def open_index(self) -> AbstractContextManager[AttachmentIndex]:
+        """Open the index for writing, which upgrades that of an earlier release."""
+
+    def is_paused(self) -> bool:
+        return bool(self.select("settings", "1", "WHERE name IN (?, ?, ?)", PAUSES))
 
     def _select_part(self, table: str, columns: str, first_byte: int) -> list[Any]:
         bounds = bytes([first_byte]), bytes([first_byte]) + b"\xff" * 31
