@@ -28,7 +28,7 @@ import json
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext
+from contextlib import closing, contextmanager, nullcontext
 from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -36,26 +36,25 @@ from typing import TYPE_CHECKING
 import click
 
 from comity._api.protocol.conditions import CONDITION_TYPES
+from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.store_record import StoreRecord
-from comity._ledger.errors import Misuse
 from comity._ledger.keys.loader import KeyLocation
-from comity._ledger.paths import is_vacant
 from comity._nodes.cli.archives.mirror import Mirror, StopRequest, recheck_option
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.contexts.defaults import first_ready
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import progress_bar, stop
+from comity._nodes.cli.offline import progress_bar
 from comity._nodes.cli.servers.move_in import exit_on_error, print_move_report
 from comity._nodes.cli.stores import keeping_owner
-from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity._api.gateway.config import GatewayConfig
     from comity._api.gateway.files.restore_plan import RestorePlan
-    from comity._api.gateway.files.storage.interfaces import Database
     from comity._api.gateway.files.transfer.backup_folder import CopyReport
-    from comity._api.gateway.files.transfer.shared_state import SharedState
-    from comity._api.gateway.files.transfer.tables import StateTables
+    from comity._api.gateway.managed_shared_storage import ManagedSharedStorage
+    from comity._api.gateway.managed_store import ManagedFolder
+
+type _Store = ManagedFolder | ManagedSharedStorage
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _directory_argument = click.argument("directory", type=click.Path(path_type=Path, file_okay=False))
@@ -76,90 +75,23 @@ def backup() -> None:
 
 
 @contextmanager
-def _opened(config_path: Path) -> Iterator[tuple[GatewayConfig, Path | SharedState]]:
+def _opened(config_path: Path) -> Iterator[tuple[GatewayConfig, _Store]]:
     """Yield a gateway's configuration, and its shared storage or else its attachments folder."""
+    from comity._api.gateway.managed_store import ManagedFolder
     from comity._nodes.config import load_gateway_config
 
     config = load_gateway_config(config_path)
     if config.attachments is None:
-        raise Misuse(f"{config_path}: this gateway has no [attachments]; for an archive alone, use comity mirror")
+        raise UsageError(f"{config_path}: this gateway has no [attachments]; for an archive alone, use comity mirror")
     if config.attachments.shared is None:
-        yield config, config.attachments.directory
+        yield config, ManagedFolder(config.attachments.directory)
         return
+    # First, because the missing extra is named by this module's library.
     from comity._api.gateway.files.transfer.shared_state import SharedState
+    from comity._api.gateway.managed_shared_storage import ManagedSharedStorage
 
     with closing(SharedState(config.attachments.shared)) as shared:
-        yield config, shared
-
-
-def _record_success(place: Path | SharedState, what: str, directory: Path, began_s: int) -> None:
-    from comity._api.gateway.backup_times import backup_at, record_backup, record_device, record_states
-    from comity._ledger.audit.periods.states import default_folder
-
-    stamps = place if isinstance(place, Path) else place.database
-    if what == "archive":
-        record_states(stamps, default_folder(directory))
-    if isinstance(place, Path):
-        record_device(place, what, directory)
-    for name in (backup_at(what, directory), what):
-        record_backup(stamps, name, began_s)
-
-
-def _exit_if_vanished(place: Path | SharedState, what: str, directory: Path) -> None:
-    from comity._api.gateway.backup_times import backup_at, last_backup_s
-
-    stamps = place if isinstance(place, Path) else place.database
-    if is_vacant(directory) and last_backup_s(stamps, backup_at(what, directory)):
-        advice = "Mount its disk. To begin a new backup there, run this command once with --new"
-        stop(f"{directory} had a backup, and is now empty or absent. {advice}", EXIT_UNAVAILABLE)
-
-
-def _tables(place: Path | SharedState) -> AbstractContextManager[StateTables]:
-    from comity._api.gateway.files.transfer.source_folder import SourceFolder
-
-    return closing(SourceFolder(place, "")) if isinstance(place, Path) else nullcontext(place)
-
-
-def _index_database(place: Path | SharedState) -> AbstractContextManager[Database]:
-    from comity._api.gateway.files.storage.sqlite import SqliteDatabase
-    from comity._api.gateway.files.store import INDEX
-
-    return closing(SqliteDatabase(place / INDEX, "")) if isinstance(place, Path) else nullcontext(place.database)
-
-
-def _losses(place: Path | SharedState) -> list[str]:
-    with _tables(place) as tables:
-        return tables.losses()
-
-
-def _accept_losses(place: Path | SharedState, names: list[str]) -> None:
-    from comity._api.gateway.files.storage.losses import accept_losses
-
-    with _index_database(place) as database:
-        accept_losses(database, names)
-
-
-def _warn_of_accepted(place: Path | SharedState, names: list[str]) -> None:
-    from comity._api.gateway.files.attachment_index import AttachmentIndex
-    from comity._api.gateway.files.signed_rows import HOLDS, held_subjects
-    from comity._api.gateway.files.transfer.backup_folder import unheld
-
-    hashes = set(map(bytes.fromhex, names))
-    with _tables(place) as tables, _index_database(place) as database:
-        held = hashes - unheld(AttachmentIndex(database), hashes, held_subjects(tables.signed(HOLDS)))
-    for sha256 in sorted(held):
-        click.echo(f"warning: {sha256.hex()} is under a legal hold", err=True)
-    click.echo(
-        "warning: if a backup has any of these files, it fails until comity backup restore returns them", err=True
-    )
-
-
-def _unconfirmed(place: Path | SharedState) -> str | None:
-    """Return what the operator must still do before files are deleted again, if anything."""
-    from comity._api.gateway.files.journals import describe_pause
-
-    with _tables(place) as tables:
-        return describe_pause(dict(tables.select("settings", "name, value")))
+        yield config, ManagedSharedStorage(shared, config.authority)
 
 
 @backup.command("archive")
@@ -194,15 +126,15 @@ def backup_archive(
     from comity._nodes.config import Address
     from comity._nodes.setup.doctor.machine import local_address
 
-    with exit_on_error(), _opened(config_path) as (config, place):
+    with exit_on_error(), _opened(config_path) as (config, store):
         if not is_new:
-            _exit_if_vanished(place, "archive", directory)
+            store.require_earlier_backup("archive", directory)
         policy_path = policy_path or config.policy
         if policy_path is None:
-            raise Misuse(f"{config_path} names no policy: pass your trust file with --policy")
+            raise UsageError(f"{config_path} names no policy: pass your trust file with --policy")
         if participant_id is None:
             if config.copying is None:
-                raise Misuse(f"{config_path} has no [attachments.copy]: name an auditor with --as and --key")
+                raise UsageError(f"{config_path} has no [attachments.copy]: name an auditor with --as and --key")
             participant_id, key = config.copying.participant, config.copying.key_file
         if gateway is None:
             address = local_address(Address(config.http_host, config.http_port))
@@ -213,10 +145,10 @@ def backup_archive(
         with closing(StopRequest()) as stop_request:
             mirror.run(stop_request, every_s=0, once=True)
         if stop_request.stop:
-            stop("interrupted: the archive is consistent, but not up to date", EXIT_UNAVAILABLE)
+            raise UnavailableError("interrupted: the archive is consistent, but not up to date")
         if mirror.is_behind:
-            stop("no backup was made: let the gateway catch up, or name another with --gateway", EXIT_UNAVAILABLE)
-        _record_success(place, "archive", directory, began_s)
+            raise UnavailableError("no backup was made: let the gateway catch up, or name another with --gateway")
+        store.record_success("archive", directory, began_s)
 
 
 @backup.command("attachments")
@@ -230,40 +162,17 @@ def backup_attachments(directory: Path, config_path: Path, as_json: bool, is_new
     Files that the gateway has erased or expired are removed from the backup. Files that it has lost stay there, and so
     do those under a legal hold. While deletion is paused, nothing is removed.
     """
-    from comity._api.gateway.files.backup import back_up
-    from comity._api.gateway.files.storage import losses
-
-    with exit_on_error(), _opened(config_path) as (config, place):
+    with exit_on_error(), _opened(config_path) as (_, store):
         if not is_new:
-            _exit_if_vanished(place, "attachments", directory)
+            store.require_earlier_backup("attachments", directory)
         began_s = int(time.time())
         with progress_bar("folders") as progress:
-            if isinstance(place, Path):
-                report = back_up(place, directory, progress)
-            else:
-                from comity._api.gateway.files.transfer import backup as shared_backup
-
-                report = shared_backup.back_up(place, directory, config.authority, progress)
-        report.unrecoverable = sorted(set(_losses(place)) - set(report.lost))
+            report = store.back_up(directory, progress)
         _print(report, as_json)
         if report.held:
-            detail = f"{len(report.held)} deleted files stay in the backup while a legal hold stands"
-            click.echo(f"warning: {detail}, such as {report.held[0]}", err=True)
-        source, action = (place, "Stop the gateway and run") if isinstance(place, Path) else ("the bucket", "Run")
-        if report.lost:
-            stop(
-                f"{source} has lost {len(report.lost)} files or erasures that the backup has, such as "
-                f"{report.lost[0]}. {action} comity backup restore",
-                EXIT_FAILED,
-            )
-        if report.unrecoverable:
-            detail = losses.describe_losses(report.unrecoverable)
-            stop(f"{detail}, and the backup does not have them. {losses.ADVICE}", EXIT_FAILED)
-        _exit_if_damaged(report, source, "Check the disk; the gateway sets such a file aside when it is next read")
-        # Without a recorded success, the alert about stale backups reminds the operator.
-        if (advice := _unconfirmed(place)) is not None:
-            stop(f"the backup is up to date, but {advice}", EXIT_FAILED)
-        _record_success(place, "attachments", directory, began_s)
+            count, example = len(report.held), report.held[0]
+            _warn(f"{count} deleted files stay in the backup while a legal hold stands, such as {example}")
+        store.accept_backup(report, directory, began_s)
 
 
 @backup.command("restore")
@@ -284,54 +193,45 @@ def backup_restore(
     If holds since the backup may be lost, nothing is deleted until you have placed them again. Then run this command
     again, answer its last question, and repeat the erasures since the backup.
     """
-    from comity._api.gateway.files import backup as _backup
+    from comity._api.gateway.managed_store import ManagedFolder, refuse_if_damaged
 
-    with exit_on_error(), _opened(config_path) as (config, place), ExitStack() as stack:
-        if isinstance(place, Path):
-            plan = _backup.plan_restore(directory, place)
-        else:
-            from comity._api.gateway.files.transfer import backup as shared_backup
-
-            plan = shared_backup.plan_restore(directory, place.storage, config.authority)
+    with exit_on_error(), _opened(config_path) as (_, store):
+        plan = store.plan_restore(directory)
         click.echo("\n  - ".join(("A restore would:" if drill else "The restore will:", *plan.steps())), err=True)
         if drill:
             _finish_drill(directory, plan, as_json)
             return
         is_attended = _has_terminal() and not (yes or accept_loss or as_json)
         has_consent = yes or (accept_loss and (plan.lost_since_s is not None or not plan.changes_bucket))
-        if (is_attended or plan.needs_consent) and not has_consent and (as_json or not _agrees("Restore?")):
-            raise Misuse("nothing was changed; --yes restores without asking")
-        if isinstance(place, Path):
-            stack.enter_context(keeping_owner(config_path, place))
-            with progress_bar("folders") as progress:
-                report = _backup.restore(directory, place, progress)
-            _print(report, as_json)
-            _index_restored_folder(place)
-            StoreRecord.beside(config_path).adopt(place)
-            _offer_to_resume(place, is_attended)
+        must_ask = (is_attended or plan.needs_consent) and not has_consent
+        if must_ask and (as_json or not _agrees("Restore?")):
+            raise UsageError("nothing was changed; --yes restores without asking")
+        if isinstance(store, ManagedFolder):
+            with keeping_owner(config_path, store.folder):
+                with progress_bar("folders") as progress:
+                    report = store.restore(directory, StoreRecord.beside(config_path), progress)
+                _print(report, as_json)
+                _warn_of_undone_erasures(store)
+                _offer_to_resume(store, is_attended)
             advice = "The other authority may have the attachments (comity attachment mirror), but no database of yours"
-            _exit_if_damaged(report, directory, advice)
-            _exit_if_incomplete(directory, advice)
+            refuse_if_damaged(report, directory, advice)
+            _refuse_if_incomplete(directory, advice)
             return
         with progress_bar("folders") as progress:
-            moved = shared_backup.restore(directory, place, config.authority, progress)
-        if has_consent or is_attended or plan.needs_consent:  # the operator has agreed to give these up
-            _accept_losses(place, plan.lost)
-        if missing := shared_backup.describe_missing(place):
-            click.echo(f"warning: {missing}", err=True)
-        _offer_to_resume(place, is_attended)
+            moved = store.restore(directory, plan.lost if has_consent or must_ask else [], progress)
+        if missing := store.describe_missing():
+            _warn(missing)
+        _offer_to_resume(store, is_attended)
         print_move_report(moved, as_json)
 
 
-def _index_restored_folder(folder: Path) -> None:
-    """Do what the gateway's next start would, and report the erasures that the restore has undone."""
-    from comity._api.gateway.config import AttachmentLimits
-    from comity._api.gateway.files.store import AttachmentStore
+def _warn(text: str) -> None:
+    click.echo(f"warning: {text}", err=True)
 
-    AttachmentStore(AttachmentLimits(folder), time.time).close()
-    with _tables(folder) as tables:
-        for subject in tables.incomplete_erasures():
-            click.echo(f"warning: {subject} has files from before its erasure: run comity erase again", err=True)
+
+def _warn_of_undone_erasures(store: ManagedFolder) -> None:
+    for subject in store.incomplete_erasures():
+        _warn(f"{subject} has files from before its erasure: run comity erase again")
 
 
 def _has_terminal() -> bool:
@@ -355,27 +255,27 @@ def _finish_drill(directory: Path, plan: RestorePlan, as_json: bool) -> None:
         click.echo(json.dumps(asdict(plan), indent=2))
     if plan.damaged:
         detail = f"{len(plan.damaged)} files are damaged or missing, such as {plan.damaged[0]}"
-        stop(f"{directory}: {detail}. Remove them there, and back up again", EXIT_FAILED)
-    _exit_if_incomplete(directory, "Back up again")
+        raise RefusedError(f"{directory}: {detail}. Remove them there, and back up again")
+    _refuse_if_incomplete(directory, "Back up again")
     if not as_json:
         click.echo("every file of the backup is intact; nothing was changed")
 
 
-def _exit_if_incomplete(directory: Path, advice: str) -> None:
+def _refuse_if_incomplete(directory: Path, advice: str) -> None:
     from comity._api.gateway.files.backup import missing_files
 
     count, names = missing_files(directory)
     for name in names:
         click.echo(f"missing: {name}", err=True)
     if count:
-        stop(f"{directory}: {count} files of the last complete backup are missing. {advice}", EXIT_FAILED)
+        raise RefusedError(f"{directory}: {count} files of the last complete backup are missing. {advice}")
 
 
-def _offer_to_resume(place: Path | SharedState, is_attended: bool) -> None:
-    if (advice := _unconfirmed(place)) is not None:
-        click.echo(f"warning: {advice}", err=True)
+def _offer_to_resume(store: _Store, is_attended: bool) -> None:
+    if (advice := store.describe_pause()) is not None:
+        _warn(advice)
         if is_attended and _agrees("Are all holds in place, so that files may be deleted again?"):
-            _confirm(place, erase_missing=False)
+            _confirm(store, erase_missing=False)
 
 
 @backup.command("confirm")
@@ -391,71 +291,45 @@ def backup_confirm(
 
     This is the last question of `comity backup restore`, for scripts and for a gateway that keeps running.
     """
-    with exit_on_error(), _opened(config_path) as (_, place), ExitStack() as stack:
+    with exit_on_error(), _opened(config_path) as (_, store):
         if keep_missing + erase_missing + accept_loss + accept_store > 1:
-            raise Misuse("expected at most one of --keep-missing and --erase-missing, or an --accept option alone")
-        record = StoreRecord.beside(config_path)
-        if (why := _missing_store(place, record)) is not None:
+            raise UsageError("expected at most one of --keep-missing and --erase-missing, or an --accept option alone")
+        if (why := store.describe_mismatch(StoreRecord.beside(config_path))) is not None:
             if not accept_store:
-                raise Misuse(f"{why}. {CONDITION_TYPES['store_missing'].remedy}")
-            if isinstance(place, Path):
-                stack.enter_context(keeping_owner(config_path, place))
-            _accept_store(place, record)
-            return
-        if accept_store:
+                raise UsageError(f"{why}. {CONDITION_TYPES['store_missing'].remedy}")
+            _accept_store(store, config_path)
+        elif accept_store:
             click.echo("no store is missing")
-            return
-        if accept_loss:
-            if lost := _losses(place):
-                _accept_losses(place, lost)
-                _warn_of_accepted(place, lost)
+        elif accept_loss:
+            if lost := store.losses():
+                store.accept_losses(lost)
+                for name in store.held_among(lost):
+                    _warn(f"{name} is under a legal hold")
+                _warn("if a backup has any of these files, it fails until comity backup restore returns them")
             click.echo("\n".join((*lost, f"gave up {len(lost)} lost files")))
-            return
-        if not isinstance(place, Path):
-            place.journals.sync()
-        if _unconfirmed(place) is None:
-            click.echo("no restore awaits confirmation")
         else:
-            _confirm(place, erase_missing=erase_missing)
+            store.sync_journals()
+            if store.describe_pause() is None:
+                click.echo("no restore awaits confirmation")
+            else:
+                _confirm(store, erase_missing=erase_missing)
 
 
-def _missing_store(place: Path | SharedState, record: StoreRecord) -> str | None:
-    if isinstance(place, Path):
-        return record.mismatch(place)
-    from comity._api.gateway.files.transfer.preconditions import describe_lost
+def _accept_store(store: _Store, config_path: Path) -> None:
+    from comity._api.gateway.managed_store import ManagedFolder
 
-    return describe_lost(place, record)
-
-
-def _accept_store(place: Path | SharedState, record: StoreRecord) -> None:
-    """Pause deletion first, because this store may lack any legal hold that was ever placed."""
-    from comity._api.gateway.files.storage.settings import RESTORED_S, set_default
-
-    if isinstance(place, Path):
-        _index_restored_folder(place)
-    with _index_database(place) as database, database.transaction() as db:
-        set_default(db, RESTORED_S, "0")
-    if isinstance(place, Path):
-        record.adopt(place)
-    else:
-        place.blobs.check()
+    with keeping_owner(config_path, store.folder) if isinstance(store, ManagedFolder) else nullcontext():
+        store.accept_as_store(StoreRecord.beside(config_path))
+        if isinstance(store, ManagedFolder):
+            _warn_of_undone_erasures(store)
     click.echo(
         "accepted. Start the gateway without [attachments.copy], or erased files come back. Place every legal hold "
         "again, run comity backup confirm, and repeat every erasure. Nothing is deleted until that confirmation."
     )
 
 
-def _confirm(place: Path | SharedState, *, erase_missing: bool) -> None:
-    count = 0
-    if isinstance(place, Path):
-        from comity._api.gateway.files.journals import end_pause
-
-        with _index_database(place) as index:
-            end_pause(index)
-    else:
-        from comity._api.gateway.files.transfer.backup import confirm
-
-        count = confirm(place, erase_missing=erase_missing)
+def _confirm(store: _Store, *, erase_missing: bool) -> None:
+    count = store.confirm(erase_missing=erase_missing)
     click.echo("confirmed: files expire again")
     if count and erase_missing:
         click.echo(f"{count} files are still served: the gateways delete the unheld ones within the hour")
@@ -471,9 +345,3 @@ def _print(report: CopyReport, as_json: bool) -> None:
             f"{report.copied} files copied ({report.copied_bytes} bytes), {report.removed} removed, "
             f"{report.databases} databases copied"
         )
-
-
-def _exit_if_damaged(report: CopyReport, source: Path | str, advice: str) -> None:
-    if report.damaged:
-        count, example = len(report.damaged), report.damaged[0]
-        stop(f"{source}: {count} files are damaged and were not copied, such as {example}. {advice}", EXIT_FAILED)

@@ -13,6 +13,7 @@ from unittest import mock
 
 import pytest
 
+from comity._api.gateway.managed_store import ManagedFolder
 from comity._api.protocol.problems import type_of
 from comity._contracts.audit.replay import ContractReplay
 from comity._ledger.archive.export import export_archive
@@ -508,8 +509,10 @@ def test_the_states_of_the_gateways_backup_come_with_the_archive(gateway, option
 
 def test_a_backup_from_a_gateway_that_is_behind_records_no_success(world, gateway, options, tmp_path, monkeypatch):
     successes = []
-    monkeypatch.setattr("comity._nodes.cli.servers.backup._opened", lambda _: nullcontext((None, tmp_path)))
-    monkeypatch.setattr("comity._nodes.cli.servers.backup._record_success", lambda *each: successes.append(each))
+    monkeypatch.setattr(
+        "comity._nodes.cli.servers.backup._opened", lambda _: nullcontext((None, ManagedFolder(tmp_path)))
+    )
+    monkeypatch.setattr(ManagedFolder, "record_success", lambda *each: successes.append(each))
     (tmp_path / "gateway.toml").touch()
     backup = "backup", "archive", tmp_path / "mine", "--config", tmp_path / "gateway.toml", *options
     run_command(*backup, status=0)

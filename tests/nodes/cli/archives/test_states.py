@@ -9,12 +9,12 @@ import pytest
 
 from comity._api.client.errors import NotFound
 from comity._api.gateway.backup_times import backed_up_states
+from comity._api.gateway.managed_store import ManagedFolder
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.audit.periods.states import KeptStates
 from comity._ledger.audit.processes import ProcessRunner
 from comity._ledger.state.statemap import root_of_sorted_leaves
 from comity._nodes.cli.archives.states import add_due_state, fetch_states
-from comity._nodes.cli.servers.backup import _record_success
 from tests.nodes.cli.archives.mirror_support import FakeMirrorGateway, answering
 from tests.nodes.cli.archives.quarter_support import ARCHIVE, audit, state
 from tests.nodes.cli.archives.quarter_support import in_a_copy as in_a_copy
@@ -116,7 +116,9 @@ def test_a_mirror_that_runs_once_makes_every_month(quarter, begins):
 
 
 def test_a_backup_makes_the_states_of_one_month_in_each_run(quarter, url, tmp_path, monkeypatch):
-    monkeypatch.setattr("comity._nodes.cli.servers.backup._opened", lambda _: nullcontext((None, tmp_path)))
+    monkeypatch.setattr(
+        "comity._nodes.cli.servers.backup._opened", lambda _: nullcontext((None, ManagedFolder(tmp_path)))
+    )
     Path("gateway.toml").touch()
     Path("auditor.key").write_bytes(PrivateKey.generate().to_pem())
     options = "--config", "gateway.toml", "--policy", "my.trust", "--gateway", url
@@ -190,8 +192,8 @@ def test_only_the_owner_may_read_a_file_that_has_records():
 
 
 def test_a_backup_tells_its_gateway_where_the_states_are(tmp_path):
-    _record_success(tmp_path, "archive", Path("archive"), 1)
-    _record_success(tmp_path, "attachments", tmp_path, 1)
+    ManagedFolder(tmp_path).record_success("archive", Path("archive"), 1)
+    ManagedFolder(tmp_path).record_success("attachments", tmp_path, 1)
     assert backed_up_states(tmp_path) == STATES.resolve()
 
 
