@@ -69,6 +69,23 @@ def test_a_lost_answer_is_not_taken_to_mean_that_nothing_was_deleted(computers, 
     expect(page.locator("#history")).to_contain_text("files deleted here: 2")
 
 
+def test_an_interrupted_erasure_shows_what_went(computers, corridor):
+    ucr, page = lodge_sealed(corridor), computers.enter(corridor)
+    with client_of(corridor, OFFICER) as client:
+        first, second = (file["sha256"] for file in client.erasure_plan(ucr)["files"])
+    result = {"state": "interrupted", "deleted": [first], "in_doubt": [second], "reason": "disk error"}
+    page.route("**/v1/erasures/carry-out", lambda route: route.fulfill(json=result))
+    go(page, address("erasure", ucr))
+
+    page.click("#erase")
+    page.click("[data-sign]")
+
+    expect(page.locator("#outcome")).to_contain_text("Files deleted: 1 of 2")
+    expect(page.locator("#outcome")).to_contain_text("One more file may have been deleted")
+    expect(page.locator("#outcome tbody tr")).to_have_count(1)
+    expect(page.locator("#erase")).to_be_visible()
+
+
 @pytest.mark.parametrize("eraser", ["this tab", "a colleague"])
 def test_an_erased_declaration_no_longer_shows_its_sealed_fields(computers, corridor, eraser):
     ucr, page = lodge_sealed(corridor), computers.enter(corridor)

@@ -33,7 +33,7 @@ export const declarationPath = (ucr) => `v1/declarations/${subjectPath(ucr)}`;
 export const SealedDeleted = createContext(false);
 export const Confidential = () =>
   useContext(SealedDeleted)
-    ? html`<span class="muted nowrap"><${Icon} name="trash-2" />${t("document.state.deleted")}</span>`
+    ? html`<span class="muted nowrap"><${Icon} name="trash-2" /> ${t("document.state.deleted")}</span>`
     : html`<span class="muted nowrap"><${Icon} name="lock" /> ${t("declaration.hidden")}</span>`;
 const mayOpen = (caller) => caller.isOfficer || caller.isDeclarant;
 
