@@ -84,7 +84,7 @@ SUBJECTS: dict[str, str] = {
     "attachments in transfer": "api.gateway.files.service api.gateway.files.upload_parts",
     "erasures and legal holds": "api.documents.attachments.erasure api.documents.attachments.holds"
     " api.documents.attachments.off_ledger"
-    " api.gateway.files.erasures",
+    " api.gateway.files.erasures api.gateway.files.erasing",
     "file to import": "api.documents.formats.interface api.documents.formats.model api.documents.formats.codes"
     " api.gateway.routes.records.formats"
     " api.client.imports.jobs",
@@ -145,9 +145,9 @@ INTERNAL = """
     ledger.algorithms ledger.algorithms.es256
     ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.*
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
-    api.protocol.validator_service nodes.archives.*
-    nodes.cli.declarations.inbound nodes.cli.files.attachments
-    nodes.cli.files.documents nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
+    api.protocol.validator_service nodes.archives.* nodes.cli.declarations.inbound
+    api.client.files.documents api.documents.attachments.tracks
+    nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
     nodes.config.contexts nodes.demo.* nodes.validator.execution.* nodes.validator.finality.*
     nodes.validator.indexes.*
     nodes.validator.intake.* nodes.validator.membership.* nodes.validator.monitoring.* nodes.validator.ordering.*
