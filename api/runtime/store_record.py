@@ -20,12 +20,16 @@ If a program cannot write to `store-ids`, it warns, and runs unprotected. If its
 any folder that has a `store-id`.
 """
 
+import os
 import secrets
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from comity._api.runtime.failures import UnavailableError
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, replace_file, sync
-from comity._ledger.paths import is_dir, is_file
+from comity._ledger.paths import exists, is_dir, is_file, raise_unless_absent
 
 RECORDS = "store-ids"
 SHARED = b"shared"
@@ -94,3 +98,29 @@ def _write(path: Path, identity: bytes) -> None:
         path.parent.mkdir(PRIVATE_FOLDER_MODE, parents=True, exist_ok=True)
         sync(path.parent.parent)
     replace_file(path, identity + b"\n")
+
+
+def check_store(config: Path, folder: Path, remedy: str = "") -> StoreRecord:
+    """Raise UnavailableError if another store is recorded than the one in `folder`. This changes nothing."""
+    record = StoreRecord.beside(config)
+    remedy = remedy or f"Mount its disk, or put its backup back. To go on without it, remove {record.path}"
+    try:
+        if (why := record.mismatch(folder)) is not None:
+            raise UnavailableError(f"{why}. {remedy}")
+    except OSError as error:
+        raise UnavailableError(f"{error.filename}: {error.strerror or error}") from error
+    return record
+
+
+@contextmanager
+def keeping_owner(config: Path, folder: Path) -> Iterator[None]:
+    """Give what root writes to a store and its record to the store's owner, or on a new disk to that of `config`."""
+    owner = folder.stat() if exists(folder) and folder.stat().st_uid else config.stat()
+    try:
+        yield
+    finally:
+        if owner.st_uid and os.geteuid() == 0:
+            for top in filter(exists, (folder.resolve(), StoreRecord.beside(config).path.parent)):
+                for _, _, names, descriptor in os.fwalk(top, onerror=raise_unless_absent):
+                    for name in (".", *names):
+                        os.chown(name, owner.st_uid, owner.st_gid, dir_fd=descriptor, follow_symlinks=False)

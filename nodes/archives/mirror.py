@@ -284,3 +284,24 @@ def _save_by_hash(folder: Path, data: bytes, suffix: str) -> Path:
     if not exists(path):
         replace_file(path, data)
     return path
+
+
+def download_archive(
+    client: Client, directory: Path, policy: bytes, genesis_path: Path | None, feedback: Feedback
+) -> tuple[ExportReport, bytes]:
+    """Update an archive and its states once. Return what was written, and the policy under which it is final."""
+    with feedback.progress("files") as progress:
+        try:
+            policy = followed(client, policy)
+            note = checkpoint_for(client, policy)
+            changes = "".join(client.membership()["changes"]).encode()
+            policy = follow_membership(policy, note, genesis_path, changes)
+            trust = client.trust_file()
+            with next_slice(directory) as recheck:
+                done = export_archive(client, directory, policy, note, progress, changes, recheck=recheck, trust=trust)
+        except LedgerError as error:
+            raise RefusedError(str(error)) from error
+        except OSError as error:
+            raise UnavailableError(f"{directory}: {error.strerror or error}") from error
+        fetch_states(client, directory, policy, feedback.tell, progress)
+    return done, policy

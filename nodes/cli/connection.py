@@ -14,13 +14,14 @@ import click
 
 from comity._api.client.error_kinds import is_proxy_error, unknown_ca_hint
 from comity._api.runtime.payload_files import field_location
+from comity._api.runtime.private_keys import private_key
 from comity._ledger import cbor
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity._nodes.cli.dry_run import is_dry_run
-from comity._nodes.cli.keys import KEY, private_key
+from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.ledger import (
     announce_signer,
     command_parameter,

@@ -10,10 +10,10 @@ import click
 
 from comity._api.client.planning import corridor_in_force
 from comity._api.documents.formats.errors import with_encoding_advice
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.safe_text import printable_line
 from comity._nodes.cli import enrol_terminal
 from comity._nodes.cli.connection import open_client
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import sign_and_send
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE

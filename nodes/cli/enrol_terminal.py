@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.connection import signed_statement
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_USAGE

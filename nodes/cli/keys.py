@@ -16,15 +16,15 @@ from typing import Any
 import click
 
 from comity._api.documents.key_files import read_public_key
-from comity._api.runtime.input_files import read_pem, read_small_file
+from comity._api.runtime.input_files import read_small_file
 from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._api.runtime.payload_files import is_cbor
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, name_of
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
-from comity._ledger.keys import loader
 from comity._ledger.keys.loader import KeyLocation, parse_key_location
-from comity._ledger.keys.token import PinRefused, describe_token, make_token_key
+from comity._ledger.keys.token import describe_token, make_token_key
 from comity._ledger.keys.token_uri import SCHEME, TokenUri
 from comity._ledger.paths import exists
 from comity._ledger.tlog.checkpoint import log_verifier
@@ -71,17 +71,6 @@ class _KeyLocationType(click.ParamType[KeyLocation]):
 
 
 KEY = _KeyLocationType()
-
-
-def private_key(place: KeyLocation) -> PrivateKey:
-    """Load a private key from a file or a hardware token. Exit with an error if it is invalid or the PIN is wrong.
-
-    Raises KeyUnavailable if the token cannot be reached; unless the caller catches it, the command exits with status 3.
-    """
-    try:
-        return read_pem(place, loader.parse_key_file) if isinstance(place, Path) else loader.private_key(place)
-    except (LedgerError, PinRefused) as error:
-        stop(str(error), EXIT_USAGE)
 
 
 def token_option[F: Callable[..., Any]](command: F) -> F:

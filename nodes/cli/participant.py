@@ -16,13 +16,14 @@ from comity._api.protocol.conditions import OUTAGES, Condition
 from comity._api.runtime.input_files import read_policy
 from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._api.runtime.payload_files import payload_of_file
+from comity._api.runtime.private_keys import private_key
 from comity._api.runtime.shell_commands import command
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.codes import hash_digits
-from comity._ledger.paths import exists, is_dir, read_if_present
+from comity._ledger.paths import exists, read_if_present
 from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import Statement, parse_statement, parse_statement_sequence
 from comity._ledger.time_format import DAY, time_text
@@ -42,7 +43,6 @@ from comity._nodes.cli.corridor import place_of_post
 from comity._nodes.cli.csv_encoding import encoding_option
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.enrol_request import requested_key
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, stop
 from comity._nodes.cli.sending import send_all, send_one
@@ -369,6 +369,8 @@ def proof(
     With --archive you need no gateway. The command builds the proof from the files of an archive: a folder, or the
     address of a web server that serves such a folder. It verifies the proof under --policy before it writes it.
     """
+    from comity._nodes.archives.proofs import prove_from_archive
+
     if (gateway is None) == (archive is None):
         stop("expected one of --gateway and --archive", EXIT_USAGE)
     if archive is not None and (participant_id or key or wait_s):
@@ -396,7 +398,7 @@ def proof(
         click.echo(f"{out}: {alone}verify with: {command('verify', out, *named, '--policy', 'POLICY')}")
         return
     if archive is not None and policy_path is not None:
-        data, raw = _prove_from_archive(archive, read_policy(policy_path), statement_id or int(statement))
+        data, raw = prove_from_archive(archive, read_policy(policy_path), statement_id or int(statement), progress_bar)
         if not isinstance(parse_entry(raw), Statement):
             certificate = command("find", "MRN", "--archive", archive, "--policy", policy_path, "--out", "FOLDER")
             advice = f"For what happened to a truck, make its certificate: {certificate}"
@@ -418,30 +420,6 @@ def _id_of_entry(client: Client, number: int) -> str:
     if not rows or rows[0]["index"] != number:
         stop(f"entry {number} is no final statement: it is the record of a block, or does not exist yet", EXIT_FAILED)
     return str(rows[0]["id"])
-
-
-def _prove_from_archive(archive: str, policy: bytes, id_or_entry: str | int) -> tuple[bytes, bytes]:
-    from comity._api.client.static_archive import ArchiveSite, ArchiveUnreachable
-    from comity._ledger.archive.proofs import ArchiveFolder, prove_entry, prove_statement
-    from comity._ledger.tlog.policy import parse_policy
-    from comity._ledger.tlog.proof import format_proof
-
-    source = ArchiveSite(archive) if archive.startswith(("http://", "https://")) else ArchiveFolder(archive)
-    if isinstance(source, ArchiveFolder) and not is_dir(archive):
-        stop(f"{archive}: there is no such folder", EXIT_UNAVAILABLE)
-
-    try:
-        note, trusted = source.checkpoint(), parse_policy(policy)
-        if isinstance(id_or_entry, int):
-            found, raw = prove_entry(source, note, trusted, id_or_entry)
-        else:
-            with progress_bar("entries") as progress:
-                found, raw = prove_statement(source, note, trusted, bytes.fromhex(id_or_entry), progress)
-    except LedgerError as error:
-        stop(f"{archive}: {error}", EXIT_FAILED)
-    except ArchiveUnreachable as error:
-        stop(str(error), EXIT_UNAVAILABLE)
-    return format_proof(found), raw
 
 
 def _describe_expiry(ending: dict[str, Any]) -> str:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.safe_text import printable_line
@@ -22,7 +23,6 @@ from comity._nodes.cli.connection import (
     signer_options,
 )
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE

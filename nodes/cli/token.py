@@ -6,10 +6,10 @@ import time
 import click
 
 from comity._api.protocol.tokens import JOSE_NAMES, TOKEN_LIFETIME_MAX_S, sign_token
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import is_participant_id
 from comity._nodes.cli.connection import gateway_option, open_client, signing_as
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.ledger import ledger_at
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.units import Duration

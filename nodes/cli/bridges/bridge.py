@@ -13,12 +13,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.store_record import check_store
 from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.bridges.metrics import metrics_option
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import progress_bar, stop
-from comity._nodes.cli.stores import check_store, claim_store
+from comity._nodes.cli.stores import claim_store
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 

@@ -5,7 +5,6 @@ import json
 import logging
 import secrets
 import signal
-import sqlite3
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
@@ -15,19 +14,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._api.client.error_kinds import is_retryable, unknown_ca_hint
-from comity._api.runtime.input_files import read_pem, read_policy
 from comity._api.runtime.output_files import write_new
 from comity._api.runtime.stop_signals import stop_signals
+from comity._api.runtime.store_record import check_store
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
-from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.paths import exists
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import progress_bar, stop
-from comity._nodes.cli.stores import check_store, claim_store
+from comity._nodes.cli.stores import claim_store
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -66,49 +62,6 @@ def _load_config(file: Path) -> ConnectorConfig:
         stop(str(error), EXIT_USAGE)
 
 
-def _load_secrets(config: ConnectorConfig) -> Secrets:
-    from comity._api.connect.outputs.rendering import output_profiles
-    from comity._api.connect.session import Secrets
-    from comity._api.documents.attachments.envelope import EnvelopePrivateKey
-    from comity._api.documents.formats.codes import CodeTables
-    from comity._api.documents.formats.errors import FormatError
-    from comity._ledger.tlog.policy import is_trust_file
-
-    trust = read_policy(config.policy)
-    if not is_trust_file(trust):
-        stop(f"{config.policy}: expected a trust file, which names the ledger and follows changes of keys", EXIT_USAGE)
-    try:
-        CodeTables(config.code_tables).check()
-        for output in config.outputs:
-            output_profiles(output)
-    except FormatError as error:
-        stop(str(error), EXIT_USAGE)
-    envelope_keys = tuple(read_pem(path, EnvelopePrivateKey.from_pem) for path in config.envelope_keys)
-    return Secrets(trust, private_key(config.key), envelope_keys)
-
-
-@contextmanager
-def _exit_on_failure(config: ConnectorConfig) -> Iterator[None]:
-    from comity._api.client.errors import ClientError
-    from comity._api.connect.store import DataMismatchError
-
-    try:
-        yield
-    except (DataMismatchError, Misuse) as error:
-        stop(str(error), EXIT_USAGE)
-    except ClientError as error:
-        stop(
-            f"{config.gateway}: {error}{unknown_ca_hint(error)}",
-            EXIT_UNAVAILABLE if is_retryable(error) else EXIT_FAILED,
-        )
-    except LedgerError as error:
-        stop(str(error), EXIT_FAILED)
-    except sqlite3.Error as error:
-        stop(f"{config.data}: {error}", EXIT_UNAVAILABLE)
-    except OSError as error:
-        stop(f"{error.filename or config.path}: {error.strerror or error}", EXIT_UNAVAILABLE)
-
-
 def _existing_store(config: ConnectorConfig) -> Store:
     from comity._api.connect.store import FILE_NAME, Store
 
@@ -121,11 +74,12 @@ def _existing_store(config: ConnectorConfig) -> Store:
 @contextmanager
 def _session_and_store(config: ConnectorConfig) -> Iterator[tuple[Session, Store]]:
     from comity._api.connect.session import Session
+    from comity._api.connect.startup import connector_errors, load_secrets
 
     with (
-        _exit_on_failure(config),
+        connector_errors(config),
         closing(_existing_store(config)) as store,
-        closing(Session.open(config, _load_secrets(config))) as session,
+        closing(Session.open(config, load_secrets(config))) as session,
     ):
         session.claim(store)
         yield session, store
@@ -143,18 +97,19 @@ def run(file: Path, once: bool, dry_run: bool, as_json: bool) -> None:
     was refused, and 3 if a receiver or the gateway cannot be reached.
     """
     from comity._api.connect.service import AlreadyRunningError, Connector
+    from comity._api.connect.startup import connector_errors, dead_letter_count, load_secrets
     from comity._api.connect.status import read_status
 
     if as_json and not (once or dry_run):
         stop("--json needs --once or --dry-run", EXIT_USAGE)
     config = _load_config(file)
-    loaded = _load_secrets(config)
-    with _exit_on_failure(config):
+    loaded = load_secrets(config)
+    with connector_errors(config):
         if dry_run:
             raise SystemExit(_dry_run(config, loaded, as_json))
         claim_store(file, config.data)
         connector = Connector(config, loaded)
-        dead_before = _dead_count(connector.store)
+        dead_before = dead_letter_count(connector.store)
         with _logging(), _stopping_on_signals(connector.request_stop):
             try:
                 connector.run(once=once)
@@ -164,11 +119,7 @@ def run(file: Path, once: bool, dry_run: bool, as_json: bool) -> None:
             _show_status(read_status(config, connector.store), as_json)
             if any(connector.troubles().values()):
                 raise SystemExit(EXIT_UNAVAILABLE)
-            raise SystemExit(EXIT_FAILED if _dead_count(connector.store) > dead_before else EXIT_OK)
-
-
-def _dead_count(store: Store) -> int:
-    return int(store.value("SELECT total(value) FROM meta WHERE name LIKE 'dead/%'"))
+            raise SystemExit(EXIT_FAILED if dead_letter_count(connector.store) > dead_before else EXIT_OK)
 
 
 @contextmanager
@@ -231,11 +182,12 @@ def check(file: Path, as_json: bool) -> None:
     Sends and takes no message. Exit status: 0 it can run, 1 a check failed, 2 FILE is invalid, 3 the gateway, a
     receiver or a broker cannot be reached.
     """
+    from comity._api.connect.startup import load_secrets
     from comity._nodes.setup.doctor.connector import check_connector
 
     config = _load_config(file)
     check_store(config.path, config.data)
-    results = check_connector(config, _load_secrets(config))
+    results = check_connector(config, load_secrets(config))
     if as_json:
         click.echo(
             json.dumps([{"what": each.what, "holds": not each.trouble, "trouble": each.trouble} for each in results])
@@ -251,10 +203,11 @@ def check(file: Path, as_json: bool) -> None:
 @_json
 def status(file: Path, as_json: bool) -> None:
     """Show how far the connector of FILE has come, what waits and why. It need not be running."""
+    from comity._api.connect.startup import connector_errors
     from comity._api.connect.status import read_status
 
     config = _load_config(file)
-    with _exit_on_failure(config), closing(_existing_store(config)) as store:
+    with connector_errors(config), closing(_existing_store(config)) as store:
         _show_status(read_status(config, store), as_json)
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import click
 
 from comity._api.runtime.input_files import read_policy
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.contexts.defaults import from_environment
 from comity._nodes.cli.contexts.folder import user_contexts
@@ -14,7 +15,7 @@ from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.contexts.option import complete_name
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import KEY, private_key
+from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.text import table
 from comity._nodes.config.contexts import NAME_VARIABLE, Context

@@ -10,6 +10,7 @@ import click
 
 from comity._api.client.dismissal import Decision, open_work
 from comity._api.runtime.failures import UsageError
+from comity._api.runtime.private_keys import private_key
 from comity._nodes.cli.connection import (
     command_ledger,
     gateway_option,
@@ -18,7 +19,6 @@ from comity._nodes.cli.connection import (
     sign_for,
     signing_as,
 )
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.sending import send_all
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE
 

@@ -14,11 +14,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._api.client.following import checkpoint_for
 from comity._api.documents.formats.registry import formats
 from comity._api.runtime.input_files import read_pem, read_policy
 from comity._api.runtime.output_files import write_new
-from comity._api.runtime.trust_files import follow_membership
 from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -286,26 +284,11 @@ def _export_archive(
     key: KeyLocation | None,
     as_json: bool,
 ) -> None:
-    from comity._api.client.following import followed
-    from comity._ledger.archive.export import export_archive
-    from comity._ledger.archive.recheck import next_slice
-    from comity._nodes.archives.state_download import fetch_states
+    from comity._nodes.archives.mirror import download_archive
     from comity._nodes.archives.states import add_due_state, warn_of_repairs
 
-    with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
-        try:
-            policy = followed(client, policy)
-            note = checkpoint_for(client, policy)
-            changes = "".join(client.membership()["changes"]).encode()
-            policy = follow_membership(policy, note, genesis_path, changes)
-            trust = client.trust_file()
-            with next_slice(directory) as recheck:
-                done = export_archive(client, directory, policy, note, progress, changes, recheck=recheck, trust=trust)
-        except LedgerError as error:
-            stop(str(error), EXIT_FAILED)
-        except OSError as error:
-            stop(f"{directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
-        fetch_states(client, directory, policy, TERMINAL.tell, progress)
+    with open_client(gateway, participant_id, key) as client:
+        done, policy = download_archive(client, directory, policy, genesis_path, TERMINAL)
     shown = {
         "directory": str(directory),
         "origin": done.checkpoint.origin,

@@ -29,6 +29,7 @@ from comity._api.protocol.required_versions import refusal_text
 from comity._api.runtime.failures import ProcedureError
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.output_files import write_all_or_none
+from comity._api.runtime.private_keys import private_key
 from comity._api.runtime.rare_collections import rare_collections
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
@@ -43,7 +44,7 @@ from comity._nodes.cli.declarations import import_network, import_settings
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.import_report import show
 from comity._nodes.cli.files.envelope import keys_to_seal_to
-from comity._nodes.cli.keys import KEY, private_key
+from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE

@@ -18,6 +18,7 @@ from comity._api.documents.inbound.inputs import read_groups
 from comity._api.documents.inbound.planner import FileOptions
 from comity._api.documents.inbound.procedure import Result
 from comity._api.runtime.input_files import read_policy, read_small_file
+from comity._api.runtime.private_keys import private_key
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._ledger.keys.loader import KeyLocation
@@ -36,7 +37,6 @@ from comity._nodes.cli.declarations.inbound_comparison import compare
 from comity._nodes.cli.declarations.inbound_freeing import free
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE

@@ -7,6 +7,7 @@ from typing import Any
 import click
 
 from comity._api.client.http import NotFound
+from comity._api.runtime.private_keys import private_key
 from comity._contracts.declaration.objections import FREE_TRUCKS
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import (
@@ -19,7 +20,6 @@ from comity._nodes.cli.connection import (
 )
 from comity._nodes.cli.declarations.inbound_arguments import typed_ucr
 from comity._nodes.cli.dry_run import dry_run_option
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE

@@ -12,6 +12,7 @@ import click
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.output_files import write_new
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
@@ -27,7 +28,6 @@ from comity._nodes.cli.connection import (
 from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.files.inputs import check_about, private_envelope_keys, public_envelope_key
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE

@@ -16,6 +16,7 @@ from comity._api.runtime.failures import RefusedError, UsageError
 from comity._api.runtime.input_files import read_policy, read_small_file
 from comity._api.runtime.output_files import write_all_or_none, write_new
 from comity._api.runtime.payload_files import payload_of_file
+from comity._api.runtime.private_keys import private_key
 from comity._api.runtime.shell_commands import command
 from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
@@ -36,7 +37,6 @@ from comity._nodes.cli.connection import (
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.files.inputs import check_about, naming, private_envelope_keys, public_envelope_key
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE

@@ -7,11 +7,11 @@ from contextlib import contextmanager
 import click
 
 from comity._api.client.files.signed_records import Checked, Signatory, SignedRecord
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.safe_text import printable_line
 from comity._ledger.time_format import DAY, time_text
 from comity._nodes.cli.connection import command_ledger, open_client
-from comity._nodes.cli.keys import private_key
 
 
 @contextmanager

@@ -5,11 +5,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.private_keys import private_key
 from comity._contracts.official_documents import kinds
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signing_as
 from comity._nodes.cli.dry_run import dry_run_option
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.units import Duration

@@ -36,6 +36,7 @@ from comity._api.client.planning import corridor_in_force
 from comity._api.documents.key_files import read_public_key
 from comity._api.runtime.input_files import read_genesis, read_policy, read_small_file
 from comity._api.runtime.output_files import write_new
+from comity._api.runtime.private_keys import private_key
 from comity._api.runtime.shell_commands import command
 from comity._ledger.binding import is_bound_elsewhere
 from comity._ledger.errors import LedgerError
@@ -53,7 +54,6 @@ from comity._nodes.cli.connection import (
 from comity._nodes.cli.corridor import corridor_change_lines, corridor_lines, corridor_option, warn_of_corridor
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.ledger import held_ledger, ledger_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.registrar.document_proposals import define_document, require_documents

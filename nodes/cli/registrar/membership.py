@@ -27,6 +27,7 @@ import click
 from click.core import ParameterSource
 
 from comity._api.runtime.output_files import write_new
+from comity._api.runtime.private_keys import private_key
 from comity._api.runtime.proxies import is_loopback
 from comity._api.runtime.shell_commands import command
 from comity._ledger.atomic_files import replace_file
@@ -36,7 +37,7 @@ from comity._ledger.tlog.membership import (
 )
 from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import KEY, private_key
+from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.offline import TERMINAL, majority_option, stop
 from comity._nodes.cli.registrar.handover import pending_lines
 from comity._nodes.cli.units import Duration

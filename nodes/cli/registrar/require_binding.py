@@ -4,11 +4,11 @@ from typing import Any
 
 import click
 
+from comity._api.runtime.private_keys import private_key
 from comity._contracts.kernel.parameters import ALL_ROLES, BINDABLE_ROLES, NO_ROLES
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signing_as
 from comity._nodes.cli.dry_run import dry_run_option
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED

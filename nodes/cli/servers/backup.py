@@ -38,7 +38,7 @@ import click
 from comity._api.protocol.conditions import CONDITION_TYPES
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.stop_signals import StopRequest
-from comity._api.runtime.store_record import StoreRecord
+from comity._api.runtime.store_record import StoreRecord, keeping_owner
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.archives.mirror import open_mirror, recheck_option
 from comity._nodes.cli.connection import gateway_option, signer_options
@@ -46,7 +46,6 @@ from comity._nodes.cli.contexts.defaults import first_ready
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import progress_bar
 from comity._nodes.cli.servers.move_in import exit_on_error, print_move_report
-from comity._nodes.cli.stores import keeping_owner
 
 if TYPE_CHECKING:
     from comity._api.gateway.config import GatewayConfig

@@ -4,7 +4,7 @@ import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
@@ -15,7 +15,6 @@ from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity._nodes.config.installation import Installation
     from comity._nodes.setup.installation.changes import Changes
 
 _FOLDER = ExistingPath(file_okay=False)
@@ -38,7 +37,9 @@ def install() -> None:
 @_json
 def install_plan(file: Path, check: bool, as_json: bool) -> None:
     """Show how the machines' folders and the ledger differ from FILE. It changes nothing."""
-    with _reporting_errors(), _planned(file) as changes:
+    from comity._nodes.setup.installation.comparison import planned_changes
+
+    with _reporting_errors(), planned_changes(file) as changes:
         _carry_out(changes, as_json, dry_run=True)
     if check and (changes.steps or changes.warnings or changes.next):
         raise SystemExit(EXIT_FAILED)
@@ -53,7 +54,9 @@ def install_apply(file: Path, as_json: bool) -> None:
     It does what is possible now, and names the next step. It is safe to repeat: it never replaces a key, deletes data
     or revokes anybody. It logs in to no machine.
     """
-    with _reporting_errors(), _planned(file) as changes:
+    from comity._nodes.setup.installation.comparison import planned_changes
+
+    with _reporting_errors(), planned_changes(file) as changes:
         _carry_out(changes, as_json, dry_run=False)
 
 
@@ -82,65 +85,6 @@ def install_machine(
     with _reporting_errors():
         planner = MachinePlanner(folder, program and program.absolute(), Host(), reconciler, go_back=go_back)
         _carry_out(planner.plan(), as_json, dry_run=dry_run)
-
-
-@contextmanager
-def _planned(file: Path) -> Iterator[Changes]:
-    from comity._api.client.sdk.blocking_connection import connect
-    from comity._nodes.cli.keys import private_key
-    from comity._nodes.config.installation import load_installation
-    from comity._nodes.setup.installation.enrolments import LedgerView
-    from comity._nodes.setup.installation.plan import Planner, plan_founding
-
-    site = load_installation(file)
-    if not site.is_founded:
-        for url in site.urls:
-            # The CA is lost with the folder. Nothing secret is sent, and the answer can only stop this run.
-            if _status(url, verify=False).get("authority") == site.authority:
-                advice = f"restore the whole of {site.folder} from its backup, or correct `folder`"
-                stop(f"{site.authority} is already founded, and its gateway answers at {url}: {advice}", EXIT_USAGE)
-        yield plan_founding(site)
-        return
-    faults = []
-    verify = site.gateway_ca or True
-    for url in site.urls:
-        status = _status(url, verify=verify)
-        if not status["ready"]:
-            faults.append(f"{url}: {status['state'] or 'not ready'}")
-            continue
-        key = private_key(site.registrar_key)
-        with (
-            _advising_on_key(site),
-            connect(url, participant=site.registrar, key=key, trust=site.trust, verify=verify) as registrar,
-        ):
-            yield Planner(site, LedgerView(registrar)).plan()
-        return
-    changes = Planner(site, None).plan()
-    changes.warnings.append(f"the enrolments were not compared, because no gateway is ready ({'; '.join(faults)})")
-    yield changes
-
-
-@contextmanager
-def _advising_on_key(site: Installation) -> Iterator[None]:
-    from comity._api.client.http import ProblemError
-
-    try:
-        yield
-    except ProblemError as error:
-        if error.code != "token_untrusted":
-            raise
-        advice = f"If the key of {site.registrar} was replaced, name the new one as `registrar_key` in {site.path.name}"
-        stop(f"{error}. {advice}", EXIT_FAILED)
-
-
-def _status(url: str, *, verify: Path | bool) -> dict[str, Any]:
-    from comity._api.client import http
-
-    try:
-        with http.Client(url, retry=http.Retry(attempts=1), verify=verify) as client:
-            return client.status()
-    except http.ClientError as error:
-        return {"ready": False, "state": str(error)}
 
 
 @contextmanager

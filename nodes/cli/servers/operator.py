@@ -10,13 +10,12 @@ import click
 
 from comity._api.protocol.conditions import CONDITION_TYPES
 from comity._api.runtime.shell_commands import command
-from comity._api.runtime.store_record import StoreRecord
+from comity._api.runtime.store_record import StoreRecord, check_store
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.paths import is_dir, is_file
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
 from comity._nodes.cli.servers.move_in import gateway_move_in
-from comity._nodes.cli.stores import check_store
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.paths import is_file
 from comity._nodes.cli.connection import command_ledger, gateway_option, open_client, sign_for, signing_as
 from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 

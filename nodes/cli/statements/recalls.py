@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.errors import Misuse
 from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import Statement
 from comity._nodes.cli.connection import command_ledger, sign_for
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_lines
 from comity._nodes.cli.session import Session, with_session

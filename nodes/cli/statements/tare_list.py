@@ -7,9 +7,9 @@ from typing import Any, BinaryIO
 import click
 
 from comity._api.documents.formats.errors import with_encoding_advice
+from comity._api.runtime.private_keys import private_key
 from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.csv_encoding import encoding_option
-from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.record_text import fields_text
 from comity._nodes.cli.sending import sign_and_send

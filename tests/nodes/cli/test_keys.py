@@ -8,6 +8,7 @@ import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_private_key
 
 from comity._api.documents.key_files import read_public_key
+from comity._api.runtime.failures import UsageError
 from comity._ledger.algorithms import PrivateKey, PublicKey
 from comity._ledger.installation import install_command
 from comity._ledger.keys.token import KeyUnavailable
@@ -123,5 +124,5 @@ def test_a_public_key_is_read_as_pem_but_a_private_key_is_not(tmp_path: Path, en
     (tmp_path / "truck.pem").write_text(pem, encoding=encoding, newline="\r\n")
     assert read_public_key(tmp_path / "truck.pem").kid == key.public.kid
     (tmp_path / "truck.key").write_bytes(key.to_pem())
-    with pytest.raises(SystemExit):
+    with pytest.raises(UsageError):
         read_public_key(tmp_path / "truck.key")

@@ -82,8 +82,9 @@ def test_a_gateway_that_cannot_write_its_record_runs_and_warns(config):
 )
 def test_bridges_and_connectors_need_their_folders(tmp_path, monkeypatch, words):
     config = SimpleNamespace(path=tmp_path / "a.toml", data=tmp_path / "disk/data", trucks=())
-    for name in ("bridges.bridge._load_config", "connect.commands._load_config", "connect.commands._load_secrets"):
+    for name in ("bridges.bridge._load_config", "connect.commands._load_config"):
         monkeypatch.setattr(f"comity._nodes.cli.{name}", lambda *_: config)
+    monkeypatch.setattr("comity._api.connect.startup.load_secrets", lambda *_: None)
     claim_store(config.path, config.data)
     config.data.parent.rename(tmp_path / "unmounted")
     result = run_command(*words.split(), config.path)
