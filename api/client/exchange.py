@@ -1,4 +1,4 @@
-"""The requests, retries and response handling of both HTTP clients, without any I/O.
+"""The retries, batching, paging and event parsing of both HTTP clients, without any I/O.
 
 A conversation is a generator. It yields the next step (a `Request` to send, or a `Pause`) and receives the result (a
 `Reply`, or `NoReply` if the connection failed). It returns a value or raises. Retries can therefore be tested without a
@@ -11,7 +11,7 @@ sent once. Proofs are not verified here.
 import json
 import random
 import time
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from email.utils import mktime_tz, parsedate_tz
 from http import HTTPStatus
@@ -43,13 +43,10 @@ from comity._api.client.responses import (
     StatementRecord,
     StreamedTripEvent,
     check_problem_subject,
-    check_sha256,
     event_of,
     json_object,
     member,
     receipt_of,
-    record_of,
-    statement_record_of,
     trip_event_of,
 )
 from comity._api.protocol.problems import CONTENT_TYPE
@@ -261,27 +258,6 @@ def segment(text: str) -> str:
     return quote(text, safe="")
 
 
-def receipt_path(statement_id: str, authority: str = "") -> str:
-    """Return the path of a statement with its receipts, or of one authority's receipt."""
-    query = f"?authority={segment(authority)}" if authority else ""
-    return f"/v1/statements/{segment(statement_id)}/receipt{query}"
-
-
-def checkpoint_path(*, further: bool = False) -> str:
-    """Return the path of the newest final checkpoint, or of the newest with extra cosignatures."""
-    return "/log/further/checkpoint" if further else "/log/checkpoint"
-
-
-def status_proof_path(collection: str, name: str) -> str:
-    """Return the path of a record's status proof."""
-    return f"/v1/{segment(collection)}/{segment(name)}/status-proof"
-
-
-def proposal_path(proposal_id: str) -> str:
-    """Return the path of a governance proposal. The slash in its id is not escaped."""
-    return "/v1/governance/" + "/".join(map(segment, proposal_id.split("/")))
-
-
 def submit(raw: bytes, wait: str, timeout_ms: int | None, retry: Retry, rng: random.Random) -> Conversation[Receipt]:
     """Submit one statement, with retries."""
     request = Request("POST", _submit_path(wait, timeout_ms), {"content-type": "application/cose"}, raw)
@@ -375,59 +351,18 @@ def _submit_path(wait: str, timeout_ms: int | None) -> str:
     return "/v1/statements?" + urlencode({"wait": wait} | ({} if timeout_ms is None else {"timeout_ms": timeout_ms}))
 
 
-def statement(statement_id: str, retry: Retry, rng: random.Random) -> Conversation[StatementRecord]:
-    reply = yield from exchange(get(f"/v1/statements/{segment(statement_id)}", authenticated=True), retry, rng)
-    return statement_record_of(json_of(reply), statement_id)
-
-
-def proof(
-    statement_id: str, wait_s: float, retry: Retry, rng: random.Random, *, further: bool = False
-) -> Conversation[bytes]:
-    """Fetch a proof, waiting up to `wait_s` for finality or, with `further`, for the extra cosignatures."""
-    query = "?further=true" if further else ""
-    request = get(f"/v1/statements/{segment(statement_id)}/proof{query}", authenticated=True)
+def once_final(request: Request, wait_s: float, retry: Retry, rng: random.Random) -> Conversation[Reply]:
+    """Repeat a request for up to `wait_s` while the gateway answers that its subject is not final."""
     waited_s = 0.0
     while True:
         try:
-            reply = yield from exchange(request, retry, rng)
-            return reply.content
+            return (yield from exchange(request, retry, rng))
         except NotFinal as error:
             pause_s = min(error.retry_after_s or RETRY_FIRST_S, RETRY_MAX_S)
             if waited_s + pause_s > wait_s:
                 raise
             waited_s += pause_s
         yield Pause(pause_s)
-
-
-def document(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) -> Conversation[dict[str, Any]]:
-    """Fetch a JSON object."""
-    reply = yield from exchange(get(path, authenticated=authenticated), retry, rng)
-    return json_of(reply)
-
-
-def record(path: str, key: str, retry: Retry, rng: random.Random) -> Conversation[dict[str, Any]]:
-    """Fetch a record, and check that it has the requested key."""
-    reply = yield from exchange(get(path, authenticated=True), retry, rng)
-    return record_of(json_of(reply), key)
-
-
-def fetch_query(
-    path: str, query: Mapping[str, object], retry: Retry, rng: random.Random
-) -> Conversation[dict[str, Any]]:
-    """Fetch a JSON object with an authenticated query."""
-    reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
-    return json_of(reply)
-
-
-def page_of(path: str, items: str, query: Mapping[str, object], retry: Retry, rng: random.Random) -> Conversation[Page]:
-    """Fetch one page, and return its member `items` and the next cursor."""
-    reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
-    page = json_of(reply)
-    is_selected = path == "/v1/movements" and any(query.get(name) for name in ("vehicle", "from", "to"))
-    if is_selected and "selection" not in page:
-        raise UntrueAnswer("expected the selection of a vehicle or a period, got an unfiltered list")
-    following = page.get("next")
-    return member(page, items, list), following if isinstance(following, str) else None
 
 
 class Paginator:
@@ -471,117 +406,6 @@ def _name_of(item: dict[str, Any]) -> str:
     return next(
         (str(item[name]) for name in ("id", "key", "mrn", "ucr") if name in item), json.dumps(item, sort_keys=True)
     )
-
-
-def octets(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) -> Conversation[bytes]:
-    """Fetch raw bytes, such as a checkpoint or a tile."""
-    reply = yield from exchange(get(path, authenticated=authenticated), retry, rng)
-    return reply.content
-
-
-def fetch_checked_file(
-    path: str, about: str, hold: Callable[[bytes, str], bytes], retry: Retry, rng: random.Random
-) -> Conversation[bytes]:
-    """Fetch a verifiable file, and check with `hold` that it is about the requested subject."""
-    reply = yield from exchange(get(path, authenticated=True), retry, rng)
-    return hold(reply.content, about)
-
-
-def put_attachment(
-    sha256: str, media_type: str, data: bytes, retry: Retry, rng: random.Random, statement_id: str | None = None
-) -> Conversation[bool]:
-    """Upload an attachment, with retries. Return whether it is new to the gateway."""
-    path = f"/v1/attachments/{sha256}" + (f"?{urlencode({'statement': statement_id})}" if statement_id else "")
-    request = Request("PUT", path, {"content-type": media_type}, data, authenticated=True)
-    document = json_of((yield from exchange(request, retry, rng)))
-    if member(document, "sha256", str) != sha256:
-        raise UntrueAnswer(f"attachment: sent {sha256}, and the answer is about {document['sha256']!r:.80}")
-    return member(document, "new", bool)
-
-
-def attachment(sha256: str, statement_id: str | None, retry: Retry, rng: random.Random) -> Conversation[bytes]:
-    """Download an attachment. Raises UntrueAnswer if its hash differs."""
-    query = f"?{urlencode({'statement': statement_id})}" if statement_id else ""
-    reply = yield from exchange(get(f"/v1/attachments/{sha256}{query}", authenticated=True), retry, rng)
-    return check_sha256(reply.content, sha256, "attachment")
-
-
-def has_attachment(sha256: str, retry: Retry, rng: random.Random) -> Conversation[bool]:
-    """Return whether the caller can download the attachment."""
-    try:
-        yield from exchange(Request("HEAD", f"/v1/attachments/{sha256}", authenticated=True), retry, rng)
-    except NotFound:
-        return False
-    return True
-
-
-def attachments_about(
-    subject: str, retry: Retry, rng: random.Random, related: bool = False
-) -> Conversation[list[dict[str, Any]]]:
-    """List the stored and deleted attachments about a subject."""
-    query = {"about": subject} | ({"related": "true"} if related else {})
-    document = yield from fetch_query("/v1/attachments", query, retry, rng)
-    return member(document, "attachments", list)
-
-
-def deletions(after: int, retry: Retry, rng: random.Random) -> Conversation[list[dict[str, Any]]]:
-    """Fetch one page of the gateway's deletions."""
-    document = yield from fetch_query("/v1/deletions", {"after": after}, retry, rng)
-    return member(document, "deletions", list)
-
-
-def delete_attachment(sha256: str, retry: Retry, rng: random.Random, absent: bool = False) -> Conversation[None]:
-    """Delete an attachment. It is not retried, because a second attempt would find nothing."""
-    query = "?absent=true" if absent else ""
-    request = Request("DELETE", f"/v1/attachments/{sha256}{query}", authenticated=True)
-    yield from exchange(request, Retry(1, retry.total_pause_s), rng)
-
-
-def put_erasure(raw: bytes, retry: Retry, rng: random.Random) -> Conversation[bool]:
-    """Submit an erasure request or response (idempotent). Return whether it is new to the gateway."""
-    request = Request("POST", "/v1/erasures", {"content-type": "application/cose"}, raw, authenticated=True)
-    return member(json_of((yield from exchange(request, retry, rng))), "new", bool)
-
-
-def erasures_page(subject: str, cursor: str | None, retry: Retry, rng: random.Random) -> Conversation[Page]:
-    """Fetch a page of erasure requests and responses."""
-    query = {"about": subject, **({"cursor": cursor} if cursor else {})}
-    return (yield from page_of("/v1/erasures", "erasures", query, retry, rng))
-
-
-def put_hold(raw: bytes, retry: Retry, rng: random.Random) -> Conversation[bool]:
-    """Submit the placing or lifting of a legal hold (idempotent). Return whether it is new to the gateway."""
-    request = Request("POST", "/v1/holds", {"content-type": "application/cose"}, raw, authenticated=True)
-    return member(json_of((yield from exchange(request, retry, rng))), "new", bool)
-
-
-def holds_page(subject: str, cursor: str | None, retry: Retry, rng: random.Random) -> Conversation[Page]:
-    """Fetch a page of placed and lifted legal holds."""
-    query = {"about": subject, **({"cursor": cursor} if cursor else {})}
-    return (yield from page_of("/v1/holds", "holds", query, retry, rng))
-
-
-def import_declaration(
-    raw: bytes, query: Mapping[str, object], retry: Retry, rng: random.Random
-) -> Conversation[dict[str, Any]]:
-    """Convert a declaration file and return the import report. It changes nothing, so retries are safe."""
-    path = f"/v1/import?{urlencode(query)}"
-    reply = yield from exchange(Request("POST", path, {"content-type": "application/xml"}, raw, True), retry, rng)
-    return json_of(reply)
-
-
-def change_membership(note: bytes, retry: Retry, rng: random.Random) -> Conversation[dict[str, Any]]:
-    """Submit a signed membership change. It takes effect once, so retries are safe."""
-    request = Request("POST", "/v1/membership", {"content-type": "text/plain; charset=utf-8"}, note)
-    reply = yield from exchange(request, retry, rng)
-    return json_of(reply)
-
-
-def gate(lane: str, need: dict[str, Any] | None, retry: Retry, rng: random.Random) -> Conversation[None]:
-    """Report that the vehicle in a lane needs an officer, or clear that report."""
-    path, content = f"/v1/gates/{segment(lane)}", b"" if need is None else json.dumps(need).encode()
-    method = "DELETE" if need is None else "PUT"
-    yield from exchange(Request(method, path, {"content-type": "application/json"}, content, True), retry, rng)
 
 
 # ---- the event stream

@@ -8,8 +8,8 @@ bytes in it, raises `UntrueAnswer` (`api.client.responses`).
 The clients do not verify proofs; `comity.verify` does, offline. Without a proof, you trust the gateway about finality,
 the state of a record and the completeness of a list.
 
-Needs httpx and PyJWT (the extra `client`), but neither grpc nor fastapi. Both clients run the requests of
-`api.client.exchange` through `api.client.request_driver`.
+Needs httpx and PyJWT (the extra `client`), but neither grpc nor fastapi. The requests of both clients are in
+`api.client.operations`.
 """
 
 import random

@@ -1,14 +1,23 @@
-"""The operations of the HTTP clients. `make generate` derives `blocking_operations` from this module."""
+"""The requests of the HTTP clients, each written once. `make generate` derives `blocking_operations` from this module.
 
+Retries and cursors are handled in `api.client.exchange`, and tokens in `api.client.request_driver`. Files that verify
+offline are only checked to match the request; the caller verifies them.
+"""
+
+import hashlib
 import json
 import secrets
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import Any
+from urllib.parse import urlencode
 
 import httpx
 
 from comity._api.client import exchange
-from comity._api.client.errors import ClientClosed
+from comity._api.client.documents import document_of, part_of
+from comity._api.client.errors import ClientClosed, NotFound, UnexpectedAnswer, UntrueAnswer
 from comity._api.client.exchange import (
     ClientError,
     Conversation,
@@ -21,19 +30,45 @@ from comity._api.client.exchange import (
     Receipt,
     Reply,
     Request,
+    Retry,
     StatementRecord,
     Unreachable,
+    get,
+    json_of,
+    segment,
 )
 from comity._api.client.httpx_transport import no_reply_of, reply_of, stream_timeout, too_large
 from comity._api.client.ledger_discovery import STATUS_REQUEST, discovery_error
 from comity._api.client.request_driver import RequestDriver
-from comity._api.client.responses import StreamedTripEvent, member
+from comity._api.client.responses import (
+    StreamedTripEvent,
+    check_certificate_subject,
+    check_pass_subject,
+    check_sha256,
+    check_status_proof_subject,
+    check_transparent_statement_id,
+    json_object,
+    member,
+    record_of,
+    statement_record_of,
+)
 from comity._api.client.sender.runtime import check_deadline
 from comity._api.documents.attachments.documents import Document
+from comity._api.protocol.payload_json import HEX_FIELD
 from comity._api.runtime.name_lookup import reason_of
-from comity._contracts.equipment.subjects import escape_plate
+from comity._contracts.equipment.subjects import escape_plate, ledger_subject
 from comity._contracts.queries.endings import ENDED, VERDICT
 from comity._ledger.errors import Misuse
+
+type Query = Mapping[str, object]
+
+_JSON = "application/json"
+_CONTRACT_OF_COLLECTION = {
+    "declarations": "declaration",
+    "movements": "escort",
+    "participants": "registry",
+    "documents": "document",
+}
 
 
 class AsyncOperations:
@@ -89,12 +124,37 @@ class AsyncOperations:
             else:
                 answer = await self._send(step)
 
-    async def _pages(self, page: Callable[[str | None], Conversation[Page]]) -> AsyncIterator[dict[str, Any]]:
+    async def _request(self, request: Request, retry: Retry | None = None) -> Reply:
+        """Return the successful reply to a request. Unless `retry` forbids it, the request must be safe to repeat."""
+        return await self._run(exchange.exchange(request, retry or self._driver.retry, self._driver._rng))
+
+    async def _download(self, path: str, query: Query | None = None, *, authenticated: bool = True) -> bytes:
+        """GET a file. Members of `query` that are None are left out."""
+        return (await self._request(get(path, authenticated=authenticated, query=query))).content
+
+    async def _query(self, path: str, query: Query | None = None, *, authenticated: bool = True) -> dict[str, Any]:
+        """GET a JSON object."""
+        return json_object(await self._download(path, query, authenticated=authenticated))
+
+    async def _upload(self, method: str, path: str, media_type: str, content: bytes) -> dict[str, Any]:
+        """Send a body with a token, and return the JSON object of the response."""
+        return json_of(await self._request(Request(method, path, {"content-type": media_type}, content, True)))
+
+    async def _page(self, path: str, items: str, query: Query, cursor: str | None) -> Page:
+        """Fetch one page, and return its member `items` and the next cursor."""
+        page = await self._query(path, {**query, "cursor": cursor})
+        is_selected = path == "/v1/movements" and any(query.get(name) for name in ("vehicle", "from", "to"))
+        if is_selected and "selection" not in page:
+            raise UntrueAnswer("expected the selection of a vehicle or a period, got an unfiltered list")
+        following = page.get("next")
+        return member(page, items, list), following if isinstance(following, str) else None
+
+    async def _pages(self, page: Callable[[str | None], Awaitable[Page]]) -> AsyncIterator[dict[str, Any]]:
         """Yield every item of a paginated list. `page` fetches the page that starts at a cursor."""
         pages = exchange.Paginator(self._driver.retry.attempts)
         while not pages.is_over:
             try:
-                found = await self._run(page(pages.cursor))
+                found = await page(pages.cursor)
             except ProblemError as error:
                 pages.begin_anew(error)
                 continue
@@ -109,7 +169,7 @@ class AsyncOperations:
 
         Raises `MalformedStatement`, `UntrueStatement` (for example, a bad signature) or `RejectedStatement`.
         """
-        return await self._run(self._driver.submit(raw, wait, timeout_ms))
+        return await self._run(exchange.submit(raw, wait, timeout_ms, self._driver.retry, self._driver._rng))
 
     async def submit_many(
         self, raws: Sequence[bytes], *, wait: str = "committed", timeout_ms: int | None = None
@@ -120,11 +180,11 @@ class AsyncOperations:
         Returns one result for each statement, in order: a `Receipt`, or a `ProblemError` that is returned, not raised.
         The failure of a whole request is raised.
         """
-        return await self._run(self._driver.submit_many(raws, wait, timeout_ms))
+        return await self._run(exchange.submit_many(raws, wait, timeout_ms, self._driver.retry, self._driver._rng))
 
     async def statement(self, statement_id: str) -> StatementRecord:
         """Return the statement with this hexadecimal id. Use `proof` to prove that it is on the log."""
-        return await self._run(self._driver.statement(statement_id))
+        return statement_record_of(await self._query(f"/v1/statements/{segment(statement_id)}"), statement_id)
 
     async def proof(self, statement_id: str, *, wait_s: float = 0.0, further: bool = False) -> bytes:
         """Return a statement's inclusion proof (a tlog-proof file), not verified.
@@ -132,37 +192,43 @@ class AsyncOperations:
         Waits up to `wait_s` seconds for finality, then raises `NotFinal`. With `further`, the proof's checkpoint also
         carries the extra cosignatures.
         """
-        return await self._run(self._driver.proof(statement_id, wait_s, further))
+        path = f"/v1/statements/{segment(statement_id)}/proof"
+        request = get(path, authenticated=True, query={"further": "true" if further else None})
+        return (await self._run(exchange.once_final(request, wait_s, self._driver.retry, self._driver._rng))).content
 
     async def receipt(self, statement_id: str, *, authority: str = "") -> bytes:
         """Return the statement with both authorities' COSE receipts (RFC 9943), or only the receipt of `authority`."""
-        return await self._run(self._driver.receipt(statement_id, authority))
+        data = await self._download(f"/v1/statements/{segment(statement_id)}/receipt", {"authority": authority or None})
+        # A bare receipt does not name its statement, so there is nothing to compare.
+        return data if authority else check_transparent_statement_id(data, statement_id)
 
     async def status_proof(self, collection: str, name: str) -> bytes:
         """Return a proof, not verified, of a record's current state or of its absence.
 
         `collection` is "declarations", "movements", "participants" or "documents"; `name` is the UCR, MRN or id.
         """
-        return await self._run(self._driver.status_proof(collection, name))
+        data = await self._download(f"/v1/{segment(collection)}/{segment(name)}/status-proof")
+        return check_status_proof_subject(data, f"{_CONTRACT_OF_COLLECTION.get(collection, collection)}/{name}")
 
     async def crossing_pass(self, mrn: str, *, form: int = 1) -> bytes:
         """Return a movement's crossing pass, which a gate can verify offline.
 
         Form 2 also names trusted traders. Form 3 adds the mass, the trailer and the tolerances.
         """
-        return await self._run(self._driver.crossing_pass(mrn, form))
+        query = {} if form == 1 else {"form": f"{form:d}"}
+        return check_pass_subject(await self._download(f"/v1/movements/{segment(mrn)}/pass", query), mrn)
 
     async def declaration(self, ucr: str) -> dict[str, Any]:
         """Return a declaration's current record. `status_proof("declarations", ucr)` proves it."""
-        return await self._run(self._driver.record("declarations", "declaration", ucr))
+        return await self._record("declarations", "declaration", ucr)
 
     async def movement(self, mrn: str) -> dict[str, Any]:
         """Return a movement's current record. `status_proof("movements", mrn)` proves it."""
-        return await self._run(self._driver.record("movements", "escort", mrn))
+        return await self._record("movements", "escort", mrn)
 
     async def movement_events(self, mrn: str) -> bytes:
         """Return a movement as EPCIS 2.0 events in JSON-LD. An archive of the same size gives the same bytes."""
-        return await self._run(self._driver.octets(f"/v1/movements/{exchange.segment(mrn)}/events", authenticated=True))
+        return await self._download(f"/v1/movements/{segment(mrn)}/events")
 
     async def certificate(self, mrn: str, *, declarations: bool = True, records: bool = False) -> bytes:
         """Return a movement's crossing certificate, not verified.
@@ -170,19 +236,20 @@ class AsyncOperations:
         With `declarations`, it shows what the caller may see of its declarations and documents. With `records`, it also
         has their whole records, which name the lot's other trips.
         """
-        return await self._run(self._driver.certificate(mrn, declarations, records))
+        query = {"declarations": "false"} if not declarations else {"records": "true"} if records else {}
+        return check_certificate_subject(await self._download(f"/v1/movements/{segment(mrn)}/certificate", query), mrn)
 
-    async def _certificate_pdf(self, mrn: str, query: Mapping[str, object]) -> bytes:
-        return await self._run(self._driver._certificate_pdf(mrn, query))
+    async def _certificate_pdf(self, mrn: str, query: Query) -> bytes:
+        request = get(f"/v1/movements/{segment(mrn)}/certificate", authenticated=True, query=query)
+        return (await self._request(replace(request, headers={"accept": "application/pdf"}))).content
 
     async def notifications(self, ucr: str) -> bytes:
         """Return the authorities' decisions on a declaration, as WCO Data Model responses."""
-        path = f"/v1/declarations/{exchange.segment(ucr)}/notifications"
-        return await self._run(self._driver.octets(path, authenticated=True))
+        return await self._download(f"/v1/declarations/{segment(ucr)}/notifications")
 
     async def draft(self, ucr: str, format_name: str, *, version: str = "") -> dict[str, Any]:
         """Return a country's draft of a declaration, such as `eaeu-r055`, and the fields still to supply."""
-        return await self._run(self._driver.draft(ucr, format_name, version))
+        return await self._query(f"/v1/declarations/{segment(ucr)}/draft", {"format": format_name, "version": version})
 
     async def import_declaration(
         self,
@@ -199,22 +266,26 @@ class AsyncOperations:
         `encoding` is that of a CSV file that is not in UTF-8, such as `kz1048`.
         """
         query = {"home": home, "partner": partner, "carrier": carrier, "ucr": ucr, "encoding": encoding}
-        return await self._run(self._driver.import_declaration(document, query))
+        return await self._upload("POST", f"/v1/import?{urlencode(query)}", "application/xml", document)
 
     async def participant(self, participant_id: str) -> dict[str, Any]:
         """Return a participant's roles and keys. `status_proof("participants", participant_id)` proves them."""
-        return await self._run(self._driver.record("participants", "registry", participant_id))
+        return await self._record("participants", "registry", participant_id)
 
     async def record(self, contract: str, subject: str) -> dict[str, Any]:
         """Return a record of any contract, for example `record("phytosanitary", "KZ/2026-004711")`."""
-        return await self._run(self._driver.record(f"records/{exchange.segment(contract)}", contract, subject))
+        return await self._record(f"records/{segment(contract)}", contract, subject)
+
+    async def _record(self, collection: str, contract: str, subject: str) -> dict[str, Any]:
+        document = await self._query(f"/v1/{collection}/{segment(subject)}")
+        return record_of(document, f"{contract}/{ledger_subject(contract, subject)}")
 
     def movements(self, *, state: str = "", carrier: str = "", page_items: int = 100) -> AsyncIterator[dict[str, Any]]:
         """Iterate over the movements that the caller may see, optionally filtered by `state` and `carrier`.
 
         Each request fetches `page_items` movements. Nothing proves that the list is complete.
         """
-        return self._pages(lambda cursor: self._driver.page(state, carrier, cursor, page_items))
+        return self._listed("movements", {"state": state or None, "carrier": carrier or None, "limit": page_items})
 
     def declarations(
         self, *, declarant: str = "", home: str = "", status: str = "", page_items: int = 100
@@ -223,8 +294,8 @@ class AsyncOperations:
 
         `declarant`, `home` (an authority) and `status` filter the list. Each request fetches `page_items` items.
         """
-        filters = {"declarant": declarant, "home": home, "status": status}
-        return self._pages(lambda cursor: self._driver.declarations_page(filters, cursor, page_items))
+        filters = {"declarant": declarant or None, "home": home or None, "status": status or None}
+        return self._listed("declarations", {**filters, "limit": page_items})
 
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> AsyncIterator[dict[str, Any]]:
         """Iterate over the declarations and movements that mention `identifier`, newest first.
@@ -232,7 +303,10 @@ class AsyncOperations:
         The gateway guesses the identifier's `kind` if none is given. Each request fetches `page_items` items. Nothing
         proves that the list is complete; `status_proof` proves each record in it.
         """
-        return self._pages(lambda cursor: self._driver.found_page(identifier, kind, cursor, page_items))
+        return self._pages(partial(self._found_page, identifier, kind, page_items))
+
+    async def _found_page(self, identifier: str, kind: str, page_items: int, cursor: str | None) -> Page:
+        return await self._page("/v1/lookup", "found", {kind or "q": identifier, "limit": page_items}, cursor)
 
     async def dwell_times(
         self, *, post: str = "", first: str = "", last: str = "", size: int | None = None, utc_offset_min: int = 0
@@ -242,136 +316,140 @@ class AsyncOperations:
         `first` and `last` are days (`YYYY-MM-DD`) in the time zone `utc_offset_min` minutes ahead of UTC. With `size`,
         only that many entries from the start of the log are counted.
         """
-        return await self._run(self._driver.dwell_times(post, first, last, size, utc_offset_min))
+        days = {"from": first or None, "to": last or None, "utc_offset_min": utc_offset_min or None}
+        return await self._query("/v1/statistics/dwell", {"post": post or None, **days, "size": size})
 
     async def status(self) -> dict[str, Any]:
         """Return the network's status, as the gateway reports it."""
-        return await self._run(self._driver.document("/v1/status", authenticated=False))
+        return await self._query("/v1/status", authenticated=False)
 
-    def _listed(self, name: str, query: Mapping[str, object]) -> AsyncIterator[dict[str, Any]]:
+    def _listed(self, name: str, query: Query) -> AsyncIterator[dict[str, Any]]:
         """Iterate over the list `/v1/NAME`, with any of its filters."""
-        return self._pages(lambda cursor: self._driver._list_page(name, {**query, "cursor": cursor}))
+        return self._pages(partial(self._page, f"/v1/{name}", name, query))
 
-    async def _gates(self, query: Mapping[str, object]) -> dict[str, Any]:
-        return await self._run(self._driver.queried("/v1/gates", query))
+    async def _gates(self, query: Query) -> dict[str, Any]:
+        return await self._query("/v1/gates", query)
 
-    async def _fleet(self, query: Mapping[str, object]) -> dict[str, Any]:
-        return await self._run(self._driver.queried("/v1/fleet", query))
+    async def _fleet(self, query: Query) -> dict[str, Any]:
+        return await self._query("/v1/fleet", query)
 
     async def _verdicts(self, mrns: Sequence[str]) -> dict[str, Any]:
-        query = "&".join(f"mrn={exchange.segment(mrn)}" for mrn in mrns)
-        answer = await self._run(self._driver.queried(f"/v1/verdicts?{query}", {}))
-        return member(answer, "verdicts", dict)
+        query = "&".join(f"mrn={segment(mrn)}" for mrn in mrns)
+        return member(await self._query(f"/v1/verdicts?{query}"), "verdicts", dict)
 
     async def _whereabouts(self, ucr: str) -> dict[str, Any]:
-        return await self._run(self._driver.queried(f"/v1/declarations/{exchange.segment(ucr)}/summary", {}))
+        return await self._query(f"/v1/declarations/{segment(ucr)}/summary")
 
     async def _objections(self, ucr: str) -> dict[str, Any]:
-        return await self._run(self._driver.queried(f"/v1/declarations/{exchange.segment(ucr)}/objections", {}))
+        return await self._query(f"/v1/declarations/{segment(ucr)}/objections")
 
     async def _view(self, contract: str, subject: str, history_from: int) -> dict[str, Any]:
         """Return a record with its next steps, its obstacles and a page of its statements."""
-        path = f"/v1/view/{contract}/{exchange.segment(subject)}"
-        return await self._run(self._driver.queried(path, {"history_from": history_from}))
+        return await self._query(f"/v1/view/{contract}/{segment(subject)}", {"history_from": history_from})
 
     async def _trial(self, kind: str, subject: str, payload: Mapping[Any, Any]) -> dict[str, Any]:
         """Return what the ledger would do if the caller signed this now."""
-        return await self._run(self._driver._trial({"kind": kind, "subject": subject, "payload": dict(payload)}))
+        statement = {"kind": kind, "subject": subject, "payload": dict(payload)}
+        body = json.dumps({"statements": [statement]}, default=lambda raw: {HEX_FIELD: raw.hex()}).encode()
+        return dict((await self._upload("POST", "/v1/trials", _JSON, body))["results"][0])
 
     async def _tare_list(self, data: bytes, encoding: str) -> dict[str, Any]:
-        path = f"/v1/tare-lists?encoding={exchange.segment(encoding)}" if encoding else "/v1/tare-lists"
-        return await self._run(self._driver._put(path, "application/octet-stream", data, "POST"))
+        path = f"/v1/tare-lists?encoding={segment(encoding)}" if encoding else "/v1/tare-lists"
+        return await self._upload("POST", path, "application/octet-stream", data)
 
     async def _attested_tare(self, mrn: str, plates: Mapping[str, str]) -> dict[str, Any]:
-        return await self._run(self._driver.queried(f"/v1/movements/{exchange.segment(mrn)}/attested-tare", plates))
+        return await self._query(f"/v1/movements/{segment(mrn)}/attested-tare", plates)
 
     async def _enrolment_requests(self) -> list[dict[str, Any]]:
         """Return the keys that wait for a registrar of the gateway's authority."""
-        return list((await self._run(self._driver.document("/v1/enrolments", authenticated=True)))["asked"])
+        return list((await self._query("/v1/enrolments"))["asked"])
 
     def _participants(self, role: str) -> AsyncIterator[dict[str, Any]]:
-        return self._pages(
-            lambda cursor: self._driver.listed("/v1/participants", "participants", {"role": role}, cursor)
-        )
+        return self._listed("participants", {"role": role})
 
     async def _terminal_gaps(self) -> dict[str, Any]:
         """Return the terminals of the caller's authority that lack their steps or their place."""
-        return await self._run(self._driver.document("/v1/terminal-gaps", authenticated=True))
+        return await self._query("/v1/terminal-gaps")
 
     async def membership(self) -> dict[str, Any]:
         """Return the validators of the Raft cluster, as the gateway reports them."""
-        return await self._run(self._driver.document("/v1/membership", authenticated=False))
+        return await self._query("/v1/membership", authenticated=False)
 
     async def change_membership(self, note: bytes) -> dict[str, Any]:
         """Submit a signed membership change and return its status. Submit the same `note` again to poll it."""
-        return await self._run(self._driver.change_membership(note))
+        request = Request("POST", "/v1/membership", {"content-type": "text/plain; charset=utf-8"}, note)
+        return json_of(await self._request(request))
 
     async def ask_for_person(self, lane: str, need: dict[str, Any] | None) -> None:
         """Report that the vehicle in a gate's `lane` needs an officer, or clear the report if `need` is None.
 
         `need` is the JSON body of `PUT /v1/gates/{lane}`.
         """
-        await self._run(self._driver.gate(lane, need))
+        method, content = ("DELETE", b"") if need is None else ("PUT", json.dumps(need).encode())
+        await self._request(Request(method, f"/v1/gates/{segment(lane)}", {"content-type": _JSON}, content, True))
 
     def _for_lanes(self, name: str, step: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the `trucks` that a terminal expects for a step, or over the `plates` in use.
 
         If some may be missing, one row has only `incomplete`.
         """
-        return self._pages(lambda cursor: self._driver._lanes_page(name, step, cursor))
+        return self._pages(partial(self._lanes_page, name, step))
+
+    async def _lanes_page(self, name: str, step: str, cursor: str | None) -> Page:
+        page = await self._query(f"/v1/lanes/{name}", {"step": step or None, "cursor": cursor})
+        marks = [{"incomplete": True}] if page.get("incomplete") else []
+        return [*page[name], *marks], page.get("next")
 
     async def _live_lanes(self) -> dict[str, Any]:
-        return await self._run(self._driver.document("/v1/lanes/status", authenticated=True))
+        return await self._query("/v1/lanes/status")
 
     async def _order_lane(self, order: dict[str, Any]) -> dict[str, Any]:
-        content = json.dumps(order).encode()
-        return await self._run(self._driver._post_once("/v1/lanes/orders", content, secrets.token_hex(16)))
+        # By this key the gateway recognises our own repetitions and those of a proxy.
+        headers = {"content-type": _JSON, "idempotency-key": secrets.token_hex(16)}
+        request = Request("POST", "/v1/lanes/orders", headers, json.dumps(order).encode(), authenticated=True)
+        return json_of(await self._request(request))
 
-    async def _query(self, path: str, query: Mapping[str, object]) -> dict[str, Any]:
-        return await self._run(self._driver.queried(path, query))
-
-    async def _truck_holds(self, query: Mapping[str, object]) -> dict[str, Any]:
-        return await self._run(self._driver.queried("/v1/lanes/holds", query))
+    async def _truck_holds(self, query: Query) -> dict[str, Any]:
+        return await self._query("/v1/lanes/holds", query)
 
     async def _review_holds(self, unreviewed_ms: int) -> None:
-        await self._run(self._driver._post_empty(f"/v1/lanes/holds/review?unreviewed_ms={unreviewed_ms}"))
+        await self._request(
+            Request("POST", f"/v1/lanes/holds/review?unreviewed_ms={unreviewed_ms}", authenticated=True)
+        )
 
     async def _report_lane(self, status: dict[str, Any]) -> dict[str, Any]:
-        return await self._run(self._driver._put("/v1/lanes/status", "application/json", json.dumps(status).encode()))
+        return await self._upload("PUT", "/v1/lanes/status", _JSON, json.dumps(status).encode())
 
     async def _report_routine(self, steps: list[str], left: list[str], unplanned: dict[str, Any] | None = None) -> None:
         reasons = {"unplanned": unplanned} if unplanned else {}
         report = json.dumps({"steps": steps, "left": left, **reasons}).encode()
-        await self._run(self._driver._put("/v1/routine", "application/json", report))
+        await self._upload("PUT", "/v1/routine", _JSON, report)
 
     async def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
-        await self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))
+        await self._upload("PUT", f"/v1/lanes/photos/{sha256}", "image/jpeg", photo)
 
     async def _set_truck_hold(self, mrn: str, *, held: bool, reason: str = "", recall: str = "") -> None:
-        path = f"/v1/movements/{exchange.segment(mrn)}/hold"
+        path = f"/v1/movements/{segment(mrn)}/hold"
         wanted = {"held": held} | {name: text for name, text in (("reason", reason), ("recall", recall)) if text}
-        await self._run(self._driver._put(path, "application/json", json.dumps(wanted).encode()))
+        await self._upload("PUT", path, _JSON, json.dumps(wanted).encode())
 
     async def _obstacles(self, mrn: str) -> dict[str, Any]:
-        path = f"/v1/movements/{exchange.segment(mrn)}/obstacles"
-        return await self._run(self._driver.document(path, authenticated=True))
+        return await self._query(f"/v1/movements/{segment(mrn)}/obstacles")
 
     async def _instructions(self, mrn: str) -> dict[str, Any]:
-        path = f"/v1/movements/{exchange.segment(mrn)}/instructions"
-        return await self._run(self._driver.document(path, authenticated=True))
+        return await self._query(f"/v1/movements/{segment(mrn)}/instructions")
 
     async def _lane_proof(self, terminal: str) -> bytes:
-        return await self._run(self._driver.octets(f"/v1/lanes/keys/{exchange.segment(terminal)}", authenticated=True))
+        return await self._download(f"/v1/lanes/keys/{segment(terminal)}")
 
     async def evidence(self) -> list[dict[str, Any]]:
         """List the evidence of misbehaviour that the validators of the gateway's authority have collected."""
-        document = await self._run(self._driver.document("/v1/evidence", authenticated=True))
-        rows: list[dict[str, Any]] = document["evidence"]
+        rows: list[dict[str, Any]] = (await self._query("/v1/evidence"))["evidence"]
         return rows
 
     async def evidence_bundle(self, evidence_id: str) -> bytes:
         """Return one evidence bundle by its id, not verified. `comity verify` checks it."""
-        return await self._run(self._driver.evidence_bundle(evidence_id))
+        return check_sha256(await self._download(f"/v1/evidence/{segment(evidence_id)}"), evidence_id, "evidence")
 
     async def put_attachment(self, media_type: str, data: bytes, *, statement_id: str | None = None) -> bool:
         """Upload a file that a statement refers to by hash. Return False if the gateway already had it.
@@ -379,149 +457,172 @@ class AsyncOperations:
         `media_type` selects the kind of attachment. Customs who upload a copy of somebody else's file pass the
         `statement_id` that refers to it.
         """
-        return await self._run(self._driver.put_attachment(media_type, data, statement_id))
+        sha256 = hashlib.sha256(data).hexdigest()
+        path = f"/v1/attachments/{sha256}" + (f"?{urlencode({'statement': statement_id})}" if statement_id else "")
+        document = await self._upload("PUT", path, media_type, data)
+        if member(document, "sha256", str) != sha256:
+            raise UntrueAnswer(f"attachment: sent {sha256}, and the answer is about {document['sha256']!r:.80}")
+        return member(document, "new", bool)
 
     async def _put_attachment_part(
         self, media_type: str, sha256: bytes, offset: int, size_bytes: int, part: bytes
     ) -> int:
-        return await self._run(self._driver._put_attachment_part(media_type, sha256, offset, size_bytes, part))
+        path = f"/v1/attachments/{sha256.hex()}/parts?offset={offset}&size_bytes={size_bytes}"
+        return member(await self._upload("PUT", path, media_type, part), "received_bytes", int)
 
     async def attachment(self, sha256: str, *, statement_id: str | None = None) -> bytes:
         """Download the file with this SHA-256, and check its hash.
 
         For a file that you did not upload, pass the `statement_id` that refers to it.
         """
-        return await self._run(self._driver.attachment(sha256, statement_id))
+        data = await self._download(f"/v1/attachments/{sha256}", {"statement": statement_id or None})
+        return check_sha256(data, sha256, "attachment")
 
     async def wanted_attachments(self, after: bytes = b"") -> list[bytes]:
         """Return the next page of the hashes of files that the gateway lacks; an empty page is the last."""
-        return await self._run(self._driver.wanted_attachments(after))
+        document = await self._query("/v1/wanted-attachments", {"after": after.hex() or None})
+        try:
+            return [bytes.fromhex(each) for each in member(document, "wanted", list)]
+        except (TypeError, ValueError) as error:
+            raise UnexpectedAnswer("wanted attachments: expected hashes in hex") from error
 
     async def put_wanted_attachment(self, sha256: bytes, offset: int, size_bytes: int, part: bytes) -> int:
         """Send a part of a file that the gateway lacks, and return the offset at which to continue."""
-        return await self._run(self._driver.put_wanted_attachment(sha256, offset, size_bytes, part))
+        path = f"/v1/wanted-attachments/{sha256.hex()}?offset={offset}&size_bytes={size_bytes}"
+        return member(await self._upload("PUT", path, "application/octet-stream", part), "received_bytes", int)
 
     async def attachment_part(self, sha256: str, offset: int, length: int) -> tuple[bytes, int]:
         """Return up to `length` bytes of a file from `offset`, unverified, and the size of the whole file."""
-        return await self._run(self._driver.attachment_part(sha256, offset, length))
+        headers = {"range": f"bytes={offset}-{offset + length - 1}", "accept-encoding": "identity"}
+        request = Request("GET", f"/v1/attachments/{segment(sha256)}", headers, authenticated=True)
+        return part_of(await self._request(request), offset)
 
     async def documents(self, ucr: str) -> list[dict[str, Any]]:
         """List a declaration's documents, envelope and goods list, each with its state at this gateway."""
-        return await self._run(self._driver.documents(ucr))
+        return member(await self._query(f"/v1/declarations/{segment(ucr)}/documents"), "files", list)
 
     async def open_document(self, ucr: str, sha256: str) -> Document:
         """Have the gateway open a document, which it logs. Raises NotCopied while the file is on its way."""
-        return await self._run(self._driver.open_document(ucr, sha256))
+        path = f"/v1/declarations/{segment(ucr)}/documents/{segment(sha256)}"
+        return document_of(await self._request(get(path, authenticated=True)))
 
     async def open_original(self, document_id: str, sha256: str) -> Document:
         """Have the gateway open a file of an official document. Raises NotCopied while the file is on its way."""
-        return await self._run(self._driver.open_original(document_id, sha256))
+        path = f"/v1/documents/{segment(document_id)}/files/{segment(sha256)}"
+        return document_of(await self._request(get(path, authenticated=True)))
 
     async def document_kinds(self) -> dict[str, Any]:
         """Return the kinds of official document, and the requirements that both authorities have agreed on."""
-        return await self._run(self._driver.document("/v1/document-kinds", authenticated=False))
+        return await self._query("/v1/document-kinds", authenticated=False)
 
     async def required_documents(self, collection: str, name: str) -> dict[str, Any]:
         """Return the official documents that one of the "declarations" or "movements" needs and has."""
-        return await self._run(self._driver.required_documents(collection, name))
+        return await self._query(f"/v1/{segment(collection)}/{segment(name)}/required-documents")
 
     def records(self, contract: str, *, state: str = "", category: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the records of a contract that the caller may see, most recently changed first."""
-        filters = {"state": state, "category": category}
-        return self._pages(lambda cursor: self._driver.records_page(contract, filters, cursor))
+        filters = {"state": state or None, "category": category or None}
+        return self._pages(partial(self._page, f"/v1/records/{segment(contract)}", "records", filters))
 
     def work(self, contract: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the records that wait for the caller, in the order in which to serve them."""
-        return self._pages(lambda cursor: self._driver.work_page(contract, cursor))
+        return self._listed("work", {"contract": contract or None})
 
     async def comparison(self, ucr: str) -> dict[str, Any]:
         """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""
-        return await self._run(self._driver.comparison(ucr))
+        return await self._query(f"/v1/declarations/{segment(ucr)}/comparison")
 
     async def citations(self, ucr: str) -> dict[str, Any]:
         """Compare an onward declaration with the leg that it cites on another ledger. For customs and auditors."""
-        return await self._run(self._driver.citations(ucr))
+        return await self._query(f"/v1/declarations/{segment(ucr)}/citations")
 
     async def citation_queue(self) -> dict[str, Any]:
         """Return the onward declarations that need an officer, and their number."""
-        return await self._run(self._driver.citation_queue())
+        return await self._query("/v1/citations")
 
     async def open_content(self, ucr: str, *, statement: str | None = None) -> dict[str, Any]:
         """Have the gateway open the sealed fields of a declaration's present content, which it logs.
 
         With the id of a `statement`, it opens that one's content: an earlier version, or a requested amendment.
         """
-        return await self._run(self._driver.open_content(ucr, statement))
+        return await self._query(f"/v1/declarations/{segment(ucr)}/content", {"statement": statement})
 
     def openings(self, subject: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the gateway's log of openings: of one declaration, or all."""
-        return self._pages(lambda cursor: self._driver.openings_page(subject, cursor))
+        return self._listed("openings", {"about": subject})
 
     async def has_attachment(self, sha256: str) -> bool:
         """Return whether the gateway has a file with this hash that the caller may download."""
-        return await self._run(self._driver.has_attachment(sha256))
+        try:
+            await self._request(Request("HEAD", f"/v1/attachments/{sha256}", authenticated=True))
+        except NotFound:
+            return False
+        return True
 
     async def attachments_about(self, subject: str, *, related: bool = False) -> list[dict[str, Any]]:
         """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors.
 
         With `related`, list instead the files of its official documents and movements, each with its own `about`.
         """
-        return await self._run(self._driver.attachments_about(subject, related))
+        query = {"about": subject, "related": "true" if related else None}
+        return member(await self._query("/v1/attachments", query), "attachments", list)
 
     async def deletions(self, after: int = 0) -> list[dict[str, Any]]:
         """List a page of the files that the gateway has deleted, after a deletion's number. For customs, auditors."""
-        return await self._run(self._driver.deletions(after))
+        return member(await self._query("/v1/deletions", {"after": after}), "deletions", list)
 
     async def delete_attachment(self, sha256: str, *, absent: bool = False) -> None:
         """Delete a file permanently at this gateway. For an authority; the ledger is unchanged.
 
         With `absent`, the deletion is recorded even if the gateway does not have the file. Never retried.
         """
-        await self._run(self._driver.delete_attachment(sha256, absent))
+        request = Request("DELETE", f"/v1/attachments/{sha256}{'?absent=true' if absent else ''}", authenticated=True)
+        await self._request(request, Retry(attempts=1))  # a second attempt would find nothing
 
     async def put_erasure(self, raw: bytes) -> bool:
         """Submit a signed erasure request, or the response to one. Return False if the gateway already had it."""
-        return await self._run(self._driver.put_erasure(raw))
+        return member(await self._upload("POST", "/v1/erasures", "application/cose", raw), "new", bool)
 
     def erasures(self, subject: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the erasure requests and responses at this gateway, for one `subject` or for all."""
-        return self._pages(lambda cursor: self._driver.erasures_page(subject, cursor))
+        return self._listed("erasures", {"about": subject})
 
     async def put_hold(self, raw: bytes) -> bool:
         """Submit a signed statement that places or lifts a legal hold. Return False if the gateway already had it."""
-        return await self._run(self._driver.put_hold(raw))
+        return member(await self._upload("POST", "/v1/holds", "application/cose", raw), "new", bool)
 
     def holds(self, subject: str = "") -> AsyncIterator[dict[str, Any]]:
         """Iterate over the legal holds placed and lifted at this gateway, for one `subject` or for all."""
-        return self._pages(lambda cursor: self._driver.holds_page(subject, cursor))
+        return self._listed("holds", {"about": subject})
 
     async def envelope_keys(self) -> dict[str, Any]:
         """Return the authorities' envelope keys, not verified. `proven_envelope_keys` fetches and verifies them."""
-        return await self._run(self._driver.document("/v1/envelope-keys", authenticated=False))
+        return await self._query("/v1/envelope-keys", authenticated=False)
 
     async def parameters(self) -> dict[str, Any]:
         """Return the governed parameters that are in force."""
-        return await self._run(self._driver.document("/v1/parameters", authenticated=False))
+        return await self._query("/v1/parameters", authenticated=False)
 
     async def governance(self) -> dict[str, Any]:
         """Return the open and approved proposals, the contracts in force and the legal basis."""
-        return await self._run(self._driver.document("/v1/governance", authenticated=False))
+        return await self._query("/v1/governance", authenticated=False)
 
     async def proposal(self, proposal_id: str) -> dict[str, Any]:
         """Return a governance proposal by its id."""
-        return await self._run(self._driver.document(exchange.proposal_path(proposal_id), authenticated=False))
+        path = "/v1/governance/" + "/".join(map(segment, proposal_id.split("/")))  # the id's slash is not escaped
+        return await self._query(path, authenticated=False)
 
     async def checkpoint(self, *, further: bool = False) -> bytes:
         """Return the newest final checkpoint as a signed note; with `further`, the newest with extra cosignatures."""
-        return await self._run(self._driver.octets(exchange.checkpoint_path(further=further), authenticated=False))
+        return await self._download("/log/further/checkpoint" if further else "/log/checkpoint", authenticated=False)
 
     async def trust_file(self) -> bytes:
         """Return the gateway's trust file, not verified. To update yours, use `TrustFile.updated`."""
-        return await self._run(self._driver.octets("/log/trust", authenticated=False))
+        return await self._download("/log/trust", authenticated=False)
 
     async def tile(self, path: str) -> bytes:
         """Return a tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
-        return await self._run(self._driver.tile(path))
+        return await self._download(f"/log/{path}", authenticated=path.startswith("tile/entries/"))
 
     def events(
         self, *, first: int = 0, subject: str = "", kinds: Sequence[str] = (), until: int | None = None

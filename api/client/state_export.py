@@ -92,8 +92,7 @@ class StatesDownload:
                 page = self._page(path, file.tell())
 
     def _page(self, path: Path, offset: int) -> bytes:
-        request = self._client._driver.octets(f"/v1/states/{path.name}?offset={offset}", authenticated=True)
-        return self._client._run(request)
+        return self._client._download(f"/v1/states/{path.name}?offset={offset}")
 
 
 def download_state(
@@ -130,7 +129,7 @@ def _records(client: Client, size: int, chunk: bytes, progress: Callable[[int, i
 
 
 def _page(client: Client, query: str) -> tuple[int, bytes]:
-    data = client._run(client._driver.octets(f"/v1/state{query}", authenticated=True))
+    data = client._download(f"/v1/state{query}")
     if len(data) < _SIZE_BYTES:
         raise Malformed("bad_state_chunk", "a page of the state is truncated")
     return int.from_bytes(data[:_SIZE_BYTES], "big"), data[_SIZE_BYTES:]

@@ -501,7 +501,7 @@ def status(gateway: str, as_json: bool, participant_id: str | None = None, key: 
     Exit status: 0 ready, 3 not ready, nothing becomes final, or this gateway cannot do its work.
     """
     with open_client(gateway, participant_id, key) as client:
-        document = client._run(client._driver.document("/v1/status", authenticated=True)) if key else client.status()
+        document = client._query("/v1/status") if key else client.status()
     if "origin" not in document:
         stop(f"{gateway}: another service answers at this address: expected a gateway's status", EXIT_UNAVAILABLE)
     conditions = [Condition.from_json(each) for each in document["conditions"]]

@@ -41,7 +41,7 @@ async def watch(client, switch, delay_s):
     await asyncio.sleep(delay_s)
     while True:
         if switch.exists():
-            await client._run(client._driver.document("/v1/lanes/status", authenticated=True))
+            await client._query("/v1/lanes/status")
         await asyncio.sleep(POLL_S)
 
 
@@ -63,7 +63,7 @@ async def measure(count, folder):
         for at, truck in enumerate(fleet):
             switch.touch() if at % 2 else switch.unlink(missing_ok=True)
             waits_ms[at % 2].append(await barrier.at_barrier_ms(lanes[0], truck))
-        shown = await officer._run(officer._driver.document("/v1/lanes/status", authenticated=True))
+        shown = await officer._query("/v1/lanes/status")
         assert all(each.cancel() for each in screens)
         without_ms, with_ms = (round(median(each)) for each in waits_ms)
         live = sum(not each["silent"] for each in shown["lanes"])

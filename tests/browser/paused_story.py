@@ -17,7 +17,7 @@ MARK = "paused: "
 async def add_browser_key(corridor, party):
     registrar = f"{corridor.side_of(party)}/registrar"
     client = corridor.client(registrar)
-    for asked in (await client._run(client._driver.queried("/v1/enrolments", {})))["asked"]:
+    for asked in (await client._query("/v1/enrolments"))["asked"]:
         if asked["participant"] == party:
             await corridor.submit(registrar, "registry.rotate", party, {"key": bytes.fromhex(asked["key"])})
 

@@ -517,9 +517,7 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         pages, deadline_s = Paginator(Retry().attempts), self._delivery.deadline_s()
         while not pages.is_over:
             try:
-                page = self._ask(
-                    lambda client: client._run(client._driver.listed(path, name, filters, pages.cursor)), deadline_s
-                )
+                page = self._ask(lambda client: client._page(path, name, filters, pages.cursor), deadline_s)
             except ProblemError as error:
                 pages.begin_anew(error)
                 continue
@@ -670,7 +668,7 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
     ) -> dict[str, Any]:
         check_filters({"first": first, "last": last, **filters})
         query = period_query(first, last, utc_offset_min) | canonical_filters(filters)
-        return dict(self._ask(lambda client: client._run(client._driver.queried(f"/v1/statistics/{name}", query))))
+        return dict(self._ask(lambda client: client._query(f"/v1/statistics/{name}", query)))
 
     def traffic(
         self, *, first: Day = None, last: Day = None, post: str | None = None, utc_offset_min: int | None = None

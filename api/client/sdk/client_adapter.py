@@ -54,7 +54,7 @@ class ClientAdapter:
         cursor = None
 
         def page(client: Any) -> Any:
-            return client._run(client._driver.found_page(identifier, kind, cursor, page_items))
+            return client._found_page(identifier, kind, page_items, cursor)
 
         while True:
             found, cursor = self._ask(page)

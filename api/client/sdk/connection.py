@@ -571,9 +571,7 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         pages, deadline_s = Paginator(Retry().attempts), self._delivery.deadline_s()
         while not pages.is_over:
             try:
-                page = await self._ask(
-                    lambda client: client._run(client._driver.listed(path, name, filters, pages.cursor)), deadline_s
-                )
+                page = await self._ask(lambda client: client._page(path, name, filters, pages.cursor), deadline_s)
             except ProblemError as error:
                 pages.begin_anew(error)
                 continue
@@ -726,9 +724,7 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
     ) -> dict[str, Any]:
         check_filters({"first": first, "last": last, **filters})
         query = period_query(first, last, utc_offset_min) | canonical_filters(filters)
-        return dict(
-            await self._ask(lambda client: client._run(client._driver.queried(f"/v1/statistics/{name}", query)))
-        )
+        return dict(await self._ask(lambda client: client._query(f"/v1/statistics/{name}", query)))
 
     async def traffic(
         self, *, first: Day = None, last: Day = None, post: str | None = None, utc_offset_min: int | None = None

@@ -293,7 +293,7 @@ def test_a_malformed_item_does_not_block_the_rest_of_a_sequence() -> None:
 
 def test_a_request_timeout_is_retried_for_a_statement_but_not_for_a_large_file() -> None:
     assert converse(submit(), [bad("body_too_slow"), good()])[0].final
-    long = exchange.put_attachment("00", "image/jpeg", bytes(1_000_000), Retry(), random.Random(1))
+    long = exchange.exchange(Request("PUT", "/v1/attachments/00", content=bytes(1_000_000)), Retry(), random.Random(1))
     result, requests, _ = converse(long, [bad("body_too_slow")])
     assert (result.code, len(requests)) == ("body_too_slow", 1)
 
@@ -309,10 +309,11 @@ def test_chunks_keep_within_the_limits_and_lose_nothing(lengths: list[int]) -> N
 
 def test_a_proof_is_waited_for() -> None:
     not_yet = bad("not_final", retry_after_ms=1_000)
-    conversation = exchange.proof("00", 10, Retry(), random.Random(1))
+    request = Request("GET", "/v1/statements/00/proof")
+    conversation = exchange.once_final(request, 10, Retry(), random.Random(1))
     result, requests, pauses = converse(conversation, [not_yet, Reply(200, {}, b"proof")])
-    assert (result, len(requests), pauses) == (b"proof", 2, [1.0])
-    error, _, _ = converse(exchange.proof("00", 0, Retry(), random.Random(1)), [not_yet])
+    assert (result.content, len(requests), pauses) == (b"proof", 2, [1.0])
+    error, _, _ = converse(exchange.once_final(request, 0, Retry(), random.Random(1)), [not_yet])
     assert isinstance(error, NotFinal)
 
 

@@ -44,7 +44,7 @@ def set_up(url, authority, origin):
     private = PrivateKey.from_pem(Path(f"{folder}/registrar.key").read_bytes())
     token = TokenSigner(private, participant=registrar, origin=origin, authority=authority)
     with Client(url, signer=token) as client:
-        asked = wait_until(lambda: client._run(client._driver.document("/v1/enrolments", authenticated=True))["asked"])
+        asked = wait_until(lambda: client._query("/v1/enrolments")["asked"])
     assert [(each["participant"], each["roles"]) for each in asked] == [(f"{authority}/gateway-1", ["auditor"])]
     enrol(url, authority, asked[0]["participant"], f"border/gateways/{authority}-gateway-1/copier.key.pub", "auditor")
 

@@ -128,7 +128,7 @@ async def test_validators_that_exited_on_an_import_set_it_aside_and_go_on(old):
     signer = TokenSigner(tales.key_of(CN), participant=CN, origin=ORIGIN)
     async with gateway_of(old.processes, "cn-gacc") as url, AsyncClient(url, signer=signer) as officer:
         with pytest.warns(UsageWarning, match=f"declaration/{lot.UCR}"):
-            await officer._run(officer._driver.queried("/v1/statistics/mirror", {}))
+            await officer._query("/v1/statistics/mirror")
 
     amendment = {"number": lot.IMPORT, "figures": lot.figures("30000")}
     await old.send(("declaration.amend_import", CN_SYSTEM, lot.UCR, amendment))

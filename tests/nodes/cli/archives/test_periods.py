@@ -148,8 +148,7 @@ def test_a_gateways_state_is_kept_only_if_it_has_the_signed_root(quarter, name):
     chain, kept = quarter.chain, KeptStates(Path("downloaded"))
     size = quarter.ends[1] if name == "another block" else chain.size
     pages = iter([*LIES.get(name, list)(list(state_chunks(chain._store, STATE, 2000))), b""])
-    driver = SimpleNamespace(octets=lambda path, authenticated: size.to_bytes(8, "big") + next(pages))
-    client = SimpleNamespace(_run=lambda page: page, _driver=driver, tile=chain.tile)
+    client = SimpleNamespace(_download=lambda path: size.to_bytes(8, "big") + next(pages), tile=chain.tile)
     arguments = client, lambda: Checkpoint("log", chain.size, chain.root), kept, lambda *_: None
     if name == "none":
         download_state(*arguments)

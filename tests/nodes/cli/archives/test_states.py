@@ -58,14 +58,14 @@ def fetch(page=None):
     """Fetch from a gateway that serves `BACKUP`, and return the names that were asked for."""
     asked = set()
 
-    def octets(path, authenticated):
+    def download(path):
         name, _, offset = path.removeprefix("/v1/states/").partition("?offset=")
         asked.add(name)
         if not (BACKUP / name).exists():
             raise NotFound("not_found", {})
         return page or (BACKUP / name).read_bytes()[int(offset) :][:PAGE_BYTES]
 
-    client = SimpleNamespace(_run=lambda answer: answer, _driver=SimpleNamespace(octets=octets))
+    client = SimpleNamespace(_download=download)
     fetch_states(client, Path("archive"), POLICY, TERMINAL.tell, lambda *_: None)
     return asked
 

@@ -5,7 +5,7 @@ import re
 _REPLACEMENTS = (
     (r"\basync (def|for|with)\b", r"\1"),
     (r"\bawait ", ""),
-    (r"\bAwaitable\[None\]", "None"),
+    (r"\bAwaitable\[(None|Page)\]", r"\1"),
     (r"\bCoroutine\[Any, Any, (Result\[[\w.\[\], ]+?\])\]\]", r"\1]"),
     (r"\bAsync(?=[A-Z])", ""),
     (r"\baiter_bytes\b", "iter_bytes"),
