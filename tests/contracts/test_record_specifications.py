@@ -19,7 +19,7 @@ from comity._contracts.kernel.notes import Note
 from comity._contracts.reference.view_schemas import REFERENCE, VIEW_TYPES, name_of, view_schemas
 from tests.contracts.replay import corpus
 from tests.support.border_model.yard_day import YardDay
-from tests.support.gateway.example_views import example_records
+from tests.support.gateway.example_records import example_records
 from tests.support.gateway.schema import closed
 
 EXAMPLES = Path(__file__).parents[2] / "docs" / "examples"

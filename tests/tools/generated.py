@@ -58,10 +58,14 @@ def _metrics_reference() -> dict[str, bytes]:
     return {PAGE: text().encode()}
 
 
-def _example_views() -> dict[str, bytes]:
-    from tests.support.gateway.example_views import render
+def _example_responses() -> dict[str, bytes]:
+    import asyncio
 
-    return {"api/gateway/models/example_views.json": render().encode()}
+    from comity._api.runtime.logs import configure_logs
+    from tests.support.gateway.example_responses import render
+
+    configure_logs("error")
+    return {"api/gateway/models/example_responses.json": asyncio.run(render()).encode()}
 
 
 def _formatted(name: str, code: str) -> bytes:
@@ -149,7 +153,7 @@ def _access_table() -> dict[str, bytes]:
 GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _protocol_code,
     _python_statements,
-    _example_views,
+    _example_responses,
     _sdk_types,
     _contract_reference,
     _lane_message,

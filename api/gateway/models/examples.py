@@ -1,6 +1,8 @@
-"""Example responses for the gateway's OpenAPI description. All are about the same crossing.
+"""Example responses for the gateway's OpenAPI description. A test checks each against its model.
 
-A test checks each example against its model in `api.gateway.models.records`.
+A route needs an example of its own only if its sample request is refused, or gets an answer that is empty or that
+varies between runs. `make generate` records those of the other routes in `example_responses.json`,
+with long lists and texts cut short.
 """
 
 import json
@@ -10,8 +12,6 @@ from typing import Any
 EXAMPLE_ID = "6f1c2f6b0c9d7a3e5b8d4f20a1c3e5f7092b4d6f8a1c3e5072b4d6f8091a3c5e"
 EXAMPLE_UCR = "26KZBKT/000123"
 EXAMPLE_MRN = "19GBCKKCQSXV2FGVA8"
-# A whole record of each contract that has a typed view. `make generate` writes them.
-EXAMPLE_VIEWS: dict[str, Any] = json.loads((files(__package__) / "example_views.json").read_bytes())
 
 EXAMPLE_RESULT: dict[str, Any] = {
     "id": EXAMPLE_ID,
@@ -20,19 +20,6 @@ EXAMPLE_RESULT: dict[str, Any] = {
     "height": 812,
     "block_time_ms": 1_795_312_800_123,
     "duplicate": False,
-}
-EXAMPLE_RECORD: dict[str, Any] = {
-    "id": EXAMPLE_ID,
-    "state": "final",
-    "index": 4711,
-    "height": 812,
-    "block_time_ms": 1_795_312_800_123,
-    "cosigned_at_s": {"cn-gacc": 1_795_312_800, "kz-kgd": 1_795_312_800},
-    "kind": "escort.reach_border",
-    "iss": "kz/truck/t-001",
-    "sub": EXAMPLE_MRN,
-    "iat_s": 1_795_312_799,
-    "statement": "0oRYbqQBJwN4",
 }
 EXAMPLE_AUTHORITY: dict[str, Any] = {
     "name": "cn-gacc",
@@ -121,7 +108,6 @@ EXAMPLE_MEMBERSHIP: dict[str, Any] = {
     ],
     "changes": ["comity membership change v1\norigin comity.example/bakhty-baketu\n…\n\n— kz-kgd/registrar …\n"],
 }
-EXAMPLE_CHANGE_REPLY: dict[str, Any] = {"state": "committed", "number": 1, "detail": ""}
 EXAMPLE_EVIDENCE: dict[str, Any] = {
     "evidence": [
         {
@@ -164,6 +150,6 @@ EXAMPLE_EVENT: dict[str, Any] = {
 }
 
 
-def example_record(contract: str, subject_member: str) -> dict[str, Any]:
-    view = EXAMPLE_VIEWS[contract]
-    return {"key": f"{contract}/{view[subject_member]}", "size": 4712, "record": view}
+def recorded_examples() -> dict[str, Any]:
+    """Return the recorded responses, by operation id."""
+    return dict(json.loads((files(__package__) / "example_responses.json").read_bytes()))

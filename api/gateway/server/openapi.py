@@ -6,6 +6,7 @@ from typing import Any
 from fastapi.routing import APIRoute
 from starlette.routing import BaseRoute
 
+from comity._api.gateway.models.examples import recorded_examples
 from comity._api.gateway.models.records import RECORD_TYPE, ProblemDocument
 from comity._contracts.reference.view_schemas import REFERENCE, view_schemas
 
@@ -40,9 +41,14 @@ def complete(description: dict[str, Any], routes: Iterable[BaseRoute]) -> dict[s
     components["securitySchemes"] = {"participant": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT"}}
     description["tags"] = [{"name": name, "description": text} for name, text in _GROUPS.items()]
     declared = {route.operation_id: route.responses for route in routes if isinstance(route, APIRoute)}
+    recorded = recorded_examples()
     for path in description["paths"].values():
         for operation in path.values():
-            _complete_operation(operation, declared[operation["operationId"]])
+            name = operation["operationId"]
+            _complete_operation(operation, declared[name])
+            if name in recorded:
+                operation["responses"]["200"]["description"] = "OK"
+                operation["responses"]["200"]["content"]["application/json"]["example"] = recorded[name]
     schemas = components["schemas"]
     for name in ("HTTPValidationError", "ValidationError"):
         schemas.pop(name, None)

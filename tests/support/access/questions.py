@@ -4,6 +4,7 @@
 """
 
 import json
+import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from hashlib import sha256
@@ -21,11 +22,14 @@ from tests.support.access import outsiders
 from tests.support.access import story as s
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.both_gateways import EVIDENCE
+from tests.support.harnesses.signed_chain import START_MS
 from tests.support.lanes.lane_status import LANE_PHOTO
 
 CALLS = wire.DESCRIPTOR.services_by_name["Gateway"].methods_by_name
 COSE = "application/cose"
 NOTHING = "0" * 64
+# The day of the story in memory. By default the figures are of the present, and would be empty.
+DAY = time.strftime("%Y-%m-%d", time.gmtime(START_MS // 1000))
 Found = Callable[[Any], set[str]]
 
 
@@ -175,12 +179,12 @@ def _of_lists() -> Iterator[Question]:
     yield Question("/v1/statistics/now")
     yield Question("/v1/statistics/dwell")
     yield Question("/v1/statistics/dwell/passages?interval=border")
-    yield Question("/v1/statistics/trade")
-    yield Question("/v1/statistics/traffic")
+    yield Question(f"/v1/statistics/trade?from={DAY[:7]}&to={DAY[:7]}")
+    yield Question(f"/v1/statistics/traffic?from={DAY}&to={DAY}")
     yield Question("/v1/statistics/mirror")
     yield Question("/v1/statistics/posts")
     yield Question("/v1/statistics/wait")
-    yield Question("/v1/statistics/traffic/crossings")
+    yield Question(f"/v1/statistics/traffic/crossings?from={DAY}&to={DAY}")
     yield Question("/v1/statistics/vehicles")
     yield Question("/v1/fleet", found=_listed("trips", "mrn"))
     yield Question("/v1/trips", found=_listed("trips", "mrn"))

@@ -9,6 +9,8 @@ from collections.abc import Iterable, Mapping
 from hashlib import sha256
 from typing import Any, Protocol
 
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
+
 from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey, seal_envelope
 from comity._contracts.catalogue import default_versions
@@ -58,7 +60,10 @@ PICTURE = b"\xff\xd8\xff a picture"
 BOXES = [c.BOX, FELLOW_BOX]
 BECAUSE = {"reason": "because"}
 # These keys are unpublished, so a gateway does not require any others.
-ENVELOPE_KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
+ENVELOPE_KEYS = {
+    name: EnvelopePrivateKey(X25519PrivateKey.from_private_bytes(sha256(name.encode()).digest()))
+    for name in ("kz-kgd", "cn-gacc")
+}
 SEALED_TO = {name: key.public for name, key in ENVELOPE_KEYS.items()}
 # Every sealed value has a marker, for which the table's test searches each reader's answers.
 SEALED_BUYER = "Canary buyer"

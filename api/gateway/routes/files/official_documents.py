@@ -51,7 +51,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.allocation import AllocatingMatcher
 from comity._contracts.official_documents.coverage import Coverage, Direction, Matcher
 from comity._contracts.official_documents.ids import parse_document_id
-from comity._contracts.official_documents.kinds import DEFAULT_KINDS, document_kinds
+from comity._contracts.official_documents.kinds import document_kinds
 from comity._contracts.official_documents.requirements import requirements
 from comity._contracts.official_documents.views import coverage_view
 from comity._contracts.queries.figures.write_offs import WriteOff, write_offs
@@ -91,7 +91,6 @@ _OBSTACLE = {
     "summary": "phytosanitary",
     "detail": "Phytosanitary certificate for goods 100199: none is presented",
 }
-_REQUIREMENT = {"kind": "phytosanitary", "exporting": "kz-kgd", "importing": "cn-gacc", "rule": "10 12"}
 
 
 def _now_ms(gateway: Gateway) -> int:
@@ -119,10 +118,7 @@ def _found[T](record: T | None) -> T:
         "`document`."
     ),
     response_model=DocumentKinds,
-    responses={
-        200: example({"kinds": [DEFAULT_KINDS[0].view()], "requirements": [_REQUIREMENT]}),
-        **problems("validators_unreachable"),
-    },
+    responses=problems("validators_unreachable"),
 )
 async def get_document_kinds(gateway: GatewayDep) -> Response:
     def read(working: WorkingSet, _: Parameters) -> dict[str, Any]:

@@ -9,7 +9,6 @@ from fastapi.responses import Response
 
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.periods import END_OF_TIME_MS, Period, PeriodDep
 from comity._api.gateway.records.trip_filter import TripFilter, scan_trips
@@ -18,7 +17,6 @@ from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
     GatewayDep,
-    example,
     json_response,
     problems,
 )
@@ -56,17 +54,6 @@ class LogPage(Model):
     next: int | None = None
 
 
-_ROW = {
-    "index": 4702,
-    "height": 811,
-    "block_time_ms": 1_795_000_720_000,
-    "id": EXAMPLE_ID,
-    "kind": "escort.resume",
-    "signer": "kz-kgd/officer",
-    "subject": EXAMPLE_MRN,
-}
-
-
 def _filter(description: str) -> Any:
     return Query(max_length=128, description=description)
 
@@ -81,10 +68,7 @@ def _filter(description: str) -> Any:
         "genesis record and to block records."
     ),
     response_model=LogPage,
-    responses={
-        200: example({"size": 4712, "entries": [_ROW], "next": 4702}),
-        **problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable"),
-    },
+    responses=problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable"),
 )
 async def list_entries(
     gateway: GatewayDep,

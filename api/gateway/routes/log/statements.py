@@ -13,7 +13,7 @@ from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import PlainTextResponse, Response
 
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_RECORD, EXAMPLE_RESULT
+from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_RESULT
 from comity._api.gateway.models.records import SequenceResult, StatementRecord, StatementResult
 from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
@@ -301,17 +301,14 @@ StatementId = Annotated[
     summary="A statement on the ledger",
     description="For its issuer, for those who may see its subject, for customs and auditors. Everybody else gets 404.",
     response_model=StatementRecord,
-    responses={
-        200: example(EXAMPLE_RECORD),
-        **problems(
-            "bad_request",
-            "bad_identifier",
-            *AUTHENTICATION,
-            "not_found",
-            "validators_unreachable",
-            "read_not_confirmed",
-        ),
-    },
+    responses=problems(
+        "bad_request",
+        "bad_identifier",
+        *AUTHENTICATION,
+        "not_found",
+        "validators_unreachable",
+        "read_not_confirmed",
+    ),
 )
 async def get_statement(
     id: StatementId, gateway: GatewayDep, caller: AnyParticipant, consistency: Consistency = "local"

@@ -145,10 +145,7 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: OwnRegistrar) -> 
     summary="Decline an enrolment request",
     description="For registrars of this gateway's authority. Nothing is recorded, and the sender may ask again.",
     response_model=DeclinedRequest,
-    responses={
-        200: example({"declined": _THUMBPRINT}),
-        **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
-    },
+    responses=problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
 )
 async def decline_enrolment_request(
     thumbprint: Annotated[

@@ -9,7 +9,6 @@ from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.network import CorridorDocument, GovernanceDocument, ParametersDocument
 from comity._api.gateway.models.records import RecordDocument
 from comity._api.gateway.queries import fetch_corridor
@@ -44,56 +43,6 @@ MAX_ROTATIONS_SHOWN = 256
 
 router = APIRouter(tags=["governance"])
 
-_EXAMPLE_PROPOSAL: dict[str, Any] = {
-    "id": "kz-kgd/2026-014",
-    "state": "approved",
-    "title": "more time for a lane's clearance",
-    "authority": "kz-kgd",
-    "proposal": EXAMPLE_ID,
-    "changes": [{"parameter": {"name": "offer_lapse_s", "from": 1800, "to": 3600}}],
-    "topics": ["parameter/offer_lapse_s"],
-    "effect_height": 822,
-}
-_EXAMPLE_PARAMETER: dict[str, Any] = {
-    "name": "offer_lapse_s",
-    "value": 1800,
-    "default": 1800,
-    "lowest": 10,
-    "highest": 604800,
-    "meaning": "an offer that is not answered within this time expires",
-    "since": None,
-    "pending": "kz-kgd/2026-014",
-}
-_EXAMPLE_GOVERNANCE: dict[str, Any] = {
-    "size": 4712,
-    "authorities": ["kz-kgd", "cn-gacc"],
-    "open": [],
-    "approved": [_EXAMPLE_PROPOSAL],
-    "contracts": [{"name": "escort", "version": 1, "versions_here": [1], "since": None, "pending": None}],
-    "legal_basis": [
-        {
-            "agreement": "Smart Customs pilot",
-            "article": "4",
-            "effective": "2025-07-01",
-            "dates": [{"effective": "2025-07-01", "until": None}],
-        }
-    ],
-    "keys": [
-        {
-            "authority": "kz-kgd",
-            "kind": "log_key",
-            "value": EXAMPLE_ID,
-            "from_height": 0,
-            "until_height": None,
-            "until_ms": None,
-            "proposal": None,
-            "waiting": False,
-        }
-    ],
-    "further_cosigners": None,
-    "missing": [],
-}
-
 
 @router.get(
     "/v1/parameters",
@@ -106,10 +55,7 @@ _EXAMPLE_GOVERNANCE: dict[str, Any] = {
         "change it."
     ),
     response_model=ParametersDocument,
-    responses={
-        200: example({"size": 4712, "parameters": [_EXAMPLE_PARAMETER]}),
-        **problems("bad_request", "validators_unreachable", "read_not_confirmed"),
-    },
+    responses=problems("bad_request", "validators_unreachable", "read_not_confirmed"),
 )
 async def get_parameters(gateway: GatewayDep, consistency: Consistency = "local") -> Response:
     records, size = await _records(gateway, governed_settings.parameter_keys(), consistency)
@@ -140,10 +86,7 @@ async def get_corridor(gateway: GatewayDep) -> Response:
         "`authorities` is empty if the network has no governance."
     ),
     response_model=GovernanceDocument,
-    responses={
-        200: example(_EXAMPLE_GOVERNANCE),
-        **problems("bad_request", "validators_unreachable", "read_not_confirmed"),
-    },
+    responses=problems("bad_request", "validators_unreachable", "read_not_confirmed"),
 )
 async def get_governance(gateway: GatewayDep, consistency: Consistency = "local") -> Response:
     records, size = await _records(gateway, governed_settings.contract_keys(), consistency)
@@ -185,10 +128,7 @@ def _outdated(in_force: dict[str, int]) -> dict[str, Any] | None:
     summary="A proposal: what it changes, who has approved it, and at which height it takes effect",
     description="For everybody. The record of a proposal stays for ever, also if it was rejected or withdrawn.",
     response_model=RecordDocument,
-    responses={
-        200: example({"key": "governance/kz-kgd/2026-014", "size": 4712, "record": _EXAMPLE_PROPOSAL}),
-        **problems("bad_request", "bad_identifier", "not_found", "validators_unreachable", "read_not_confirmed"),
-    },
+    responses=problems("bad_request", "bad_identifier", "not_found", "validators_unreachable", "read_not_confirmed"),
 )
 async def get_proposal(
     id: Annotated[str, Path(description="Id of the proposal.", examples=["kz-kgd/2026-014"])],

@@ -5,7 +5,7 @@ from typing import Any
 from fastapi import APIRouter, Request
 from fastapi.responses import Response
 
-from comity._api.gateway.models.examples import EXAMPLE_CHANGE_REPLY, EXAMPLE_MEMBERSHIP
+from comity._api.gateway.models.examples import EXAMPLE_MEMBERSHIP
 from comity._api.gateway.models.network import ChangeReply, MembershipDocument
 from comity._api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response, problems, read_body
 from comity._api.protocol.problems import Problem
@@ -73,10 +73,7 @@ async def get_membership(gateway: GatewayDep) -> Response:
     ),
     openapi_extra=_BODY,
     response_model=ChangeReply,
-    responses={
-        200: example(EXAMPLE_CHANGE_REPLY),
-        **problems("too_large", "body_too_slow", "change_refused", "validators_unreachable"),
-    },
+    responses=problems("too_large", "body_too_slow", "change_refused", "validators_unreachable"),
 )
 async def change_membership(request: Request, gateway: GatewayDep) -> Response:
     note = await read_body(request, MAX_CHANGE_BYTES)

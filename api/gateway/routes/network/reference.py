@@ -6,7 +6,7 @@ from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
 from comity._api.gateway.models.records import GoodsDocument, PlaceDocument
-from comity._api.gateway.routes.common import GatewayDep, example, json_response, problems, validate_identifier
+from comity._api.gateway.routes.common import GatewayDep, json_response, problems, validate_identifier
 from comity._api.protocol.problems import Problem
 from comity._contracts.kernel.identifiers import parse_hs
 
@@ -24,20 +24,7 @@ _PROBLEMS = problems("bad_request", "bad_identifier", "not_found")
     summary="A place by its UN/LOCODE",
     description="From the operator's table. 404 if it is not listed, or if this gateway has no such table.",
     response_model=PlaceDocument,
-    responses={
-        200: example(
-            {
-                "code": "CNBKT",
-                "country": "CN",
-                "name": "Baketu",
-                "subdivision": "XJ",
-                "function": "--3----B",
-                "latitude_udeg": 46_700_000,
-                "longitude_udeg": 82_800_000,
-            }
-        ),
-        **_PROBLEMS,
-    },
+    responses=_PROBLEMS,
 )
 async def get_place(
     code: Annotated[str, Path(max_length=MAX_CODE_CHARS, description="Five characters.", examples=["CNBKT"])],
@@ -62,19 +49,7 @@ async def get_place(
         "there is none, or if this gateway has no such table."
     ),
     response_model=GoodsDocument,
-    responses={
-        200: example(
-            {
-                "code": "100199",
-                "description": "Wheat and meslin; other than durum wheat, other than seed",
-                "under": [
-                    {"code": "10", "description": "Cereals"},
-                    {"code": "1001", "description": "Wheat and meslin"},
-                ],
-            }
-        ),
-        **_PROBLEMS,
-    },
+    responses=_PROBLEMS,
 )
 async def get_goods(
     code: Annotated[

@@ -190,7 +190,6 @@ async def get_status(
     operation_id="getHealth",
     summary="Whether the process is running",
     response_model=Health,
-    responses={200: example({"status": "ok", "detail": "alive"})},
 )
 async def get_health() -> Response:
     return json_response({"status": "ok", "detail": "alive"}, 200, NO_STORE)

@@ -7,7 +7,7 @@ from pydantic import Field
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.terminals import incomplete_terminals
 from comity._api.gateway.routes.callers import CustomsOrAuditor
-from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, example, json_response, problems
+from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, json_response, problems
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.kernel.working_set import WorkingSet
@@ -39,10 +39,7 @@ class TerminalGaps(Model):
     summary="The terminals of the caller's authority that lack their steps, their place or an id of customs",
     description="For customs and auditors. Terminals whose keys have all expired or been revoked are left out.",
     response_model=TerminalGaps,
-    responses={
-        200: example({"terminals": [{"id": "kz/elevator/scale-1", "lacks": "place"}], "require_steps": None}),
-        **problems(*AUTHENTICATION, "not_found", "index_incomplete", "validators_unreachable"),
-    },
+    responses=problems(*AUTHENTICATION, "not_found", "index_incomplete", "validators_unreachable"),
 )
 async def list_terminal_gaps(gateway: GatewayDep, caller: CustomsOrAuditor) -> Response:
     def subject_of_requirement(working: WorkingSet, _: Parameters) -> str | None:

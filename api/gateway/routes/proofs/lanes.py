@@ -155,7 +155,7 @@ def _stopped_truck(key: str) -> dict[str, Any]:
         "plate that it has read is listed here and so belongs to another truck. Only terminals may ask."
     ),
     response_model=PlatePage,
-    responses={200: example({"plates": [{"id": "KZ/778ABC18"}], "next": None}), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def list_plates_in_use(gateway: GatewayDep, caller: AnyTerminal, cursor: Cursor = None) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, "plates")

@@ -11,7 +11,7 @@ from fastapi.responses import Response
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.counts import COUNT_LIMIT
-from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
+from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import RecordPage, RecordView, StateCounts, WorkCounts
 from comity._api.gateway.records.lists import BATCH_MAX_RECORDS, listed_records, viewers_of
 from comity._api.gateway.records.orphaned_crossings import orphaned_crossings
@@ -23,7 +23,6 @@ from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
     GatewayDep,
-    example,
     json_response,
     problems,
     validate_identifier,
@@ -31,7 +30,7 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity._api.gateway.routes.records.blocked_steps import add_obstacles
 from comity._api.gateway.routes.records.unplanned_requests import add_why_not_planned
-from comity._api.gateway.routes.records.work import DESCRIBED, AllowedActions, ContractInPath, Cursor, queue_query
+from comity._api.gateway.routes.records.work import AllowedActions, ContractInPath, Cursor, queue_query
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.spelling import require_one_of
@@ -54,24 +53,6 @@ router = APIRouter(tags=["contracts"])
 
 _SCHEMAS = payload_schemas()
 _PROBLEMS = problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete")
-_STATEMENT = {
-    "index": 4690,
-    "id": EXAMPLE_ID,
-    "kind": "escort.hold",
-    "iss": "kz-kgd/officer-1",
-    "iat_s": 1_795_312_800,
-    "block_time_ms": 1_795_312_800_123,
-    "payload": {"reason": "seal check"},
-}
-_VIEW = {
-    **DESCRIBED,
-    "size": 4712,
-    "contract_title": "The unmanned escort of goods and its handover at the border",
-    "state_meaning": "stopped until an officer decides",
-    "history": [_STATEMENT],
-    "history_next": 4702,
-    "possible": [],
-}
 
 
 def _listed_contract(name: str) -> Contract:
@@ -106,7 +87,6 @@ def _list_query(
     ),
     response_model=RecordPage,
     responses={
-        200: example({"records": [DESCRIBED], "next": "M6hTTl1L5hplc2NvcnQv"}),
         **_PROBLEMS,
         **problems("bad_cursor"),
     },
@@ -152,7 +132,7 @@ async def list_records(
     summary="How many records wait for the caller, by contract",
     description=f"The length of `/v1/work` for each contract. Counting stops at {COUNT_LIMIT}.",
     response_model=WorkCounts,
-    responses={200: example({"work": {"escort": 3, "governance": 1}, "counted_to": COUNT_LIMIT}), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def count_work(gateway: GatewayDep, caller: AnyParticipant, post: PostDep = "") -> Response:
     queries = (
@@ -175,7 +155,7 @@ async def count_work(gateway: GatewayDep, caller: AnyParticipant, post: PostDep 
         "participants cannot be counted here."
     ),
     response_model=StateCounts,
-    responses={200: example({"states": {"started": 63, "held": 1}, "counted_to": COUNT_LIMIT}), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def count_records(contract: ContractInPath, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     _listed_contract(contract)
@@ -203,10 +183,7 @@ async def count_records(contract: ContractInPath, gateway: GatewayDep, caller: A
         "now, each with the JSON Schema of its payload. For those who may see the record."
     ),
     response_model=RecordView,
-    responses={
-        200: example(_VIEW),
-        **problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
-    },
+    responses=problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
 )
 async def view_record(
     contract: ContractInPath,

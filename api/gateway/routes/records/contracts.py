@@ -12,7 +12,6 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
-from comity._api.gateway.models.examples import example_record
 from comity._api.gateway.models.records import OfficialDocumentResponse, RecordDocument
 from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
@@ -41,12 +40,6 @@ router = APIRouter(tags=["contracts"])
 
 _SCHEMAS = payload_schemas()
 _KINDS = kinds_by_outcome()
-_CERTIFICATE = "KZ/2026-004711"
-_EXAMPLE_RECORD = {
-    "key": f"phytosanitary/{_CERTIFICATE}",
-    "size": 4712,
-    "record": {"subject": _CERTIFICATE, "state": "recognised", "exporting": "kz-kgd", "importing": "cn-gacc"},
-}
 _RECORD_PROBLEMS = problems(
     "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "read_not_confirmed"
 )
@@ -72,7 +65,7 @@ def outcome_document(outcome: Outcome) -> dict[str, Any]:
     summary="A certificate, permit or inspection result",
     description="For its holders, the competent agencies of both sides, customs and auditors.",
     response_model=OfficialDocumentResponse,
-    responses={200: example(example_record("document", "id")), **_RECORD_PROBLEMS},
+    responses=_RECORD_PROBLEMS,
 )
 async def _get_official_document(
     id: Annotated[str, Path(description="Its kind, country and number.", examples=["phytosanitary/KZ/2026-004711"])],
@@ -92,7 +85,7 @@ async def _get_official_document(
         "auditors, and the participants that the contract allows to see the record."
     ),
     response_model=RecordDocument,
-    responses={200: example(_EXAMPLE_RECORD), **_RECORD_PROBLEMS},
+    responses=_RECORD_PROBLEMS,
 )
 async def get_record(
     contract: Annotated[
@@ -123,7 +116,6 @@ async def get_record(
     "/v1/outcomes",
     operation_id="listOutcomes",
     summary="Every outcome: what it means and what to do",
-    responses={200: example({"outcomes": [outcome_document(Outcome.DECLARATION_NOT_RELEASED)]})},
 )
 async def list_outcomes() -> Response:
     return json_response({"outcomes": [outcome_document(outcome) for outcome in Outcome]})

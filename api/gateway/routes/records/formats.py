@@ -330,18 +330,6 @@ async def national_draft(gateway: Gateway, caller: Principal, ucr: str, name: st
     return json_response(head | draft.as_dict(), 200, NO_STORE)
 
 
-_EXAMPLE_FORMAT = {
-    "name": "cn-decmessage",
-    "title": "China's single-window DecMessage",
-    "short_name": "DecMessage",
-    "countries": ["CN"],
-    "drafts": True,
-    "versions": [],
-    "receipts": True,
-    "numbers": [{"country": "CN", "form": "18 digits", "example": "940520261000000123"}],
-}
-
-
 def _format_entries() -> list[dict[str, Any]]:
     return [
         {
@@ -364,7 +352,6 @@ def _format_entries() -> list[dict[str, Any]]:
     summary="The national formats, with their countries and number forms",
     description="For everybody.",
     response_model=FormatList,
-    responses={200: example({"formats": [_EXAMPLE_FORMAT]})},
 )
 async def _list_formats() -> Response:
     return json_response({"formats": _format_entries()}, 200, NO_STORE)

@@ -118,18 +118,15 @@ _NEED = {
         }
     },
     response_model=Told,
-    responses={
-        200: example({"told": True}),
-        **problems(
-            "bad_request",
-            *AUTHENTICATION,
-            "not_found",
-            "too_large",
-            "body_too_slow",
-            "overloaded",
-            "storage_unavailable",
-        ),
-    },
+    responses=problems(
+        "bad_request",
+        *AUTHENTICATION,
+        "not_found",
+        "too_large",
+        "body_too_slow",
+        "overloaded",
+        "storage_unavailable",
+    ),
 )
 async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, caller: OwnTerminalOrTruck) -> Response:
     is_truck = TERMINAL not in caller.roles
@@ -146,10 +143,7 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
     summary="Report that a lane no longer needs a person",
     description="For the terminal or truck that has asked for a person.",
     response_model=Told,
-    responses={
-        200: example({"told": True}),
-        **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
-    },
+    responses=problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
 )
 async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: OwnTerminalOrTruck) -> Response:
     await write_for_lanes(gateway.attended.settle, caller.id, lane, is_truck=TERMINAL not in caller.roles)

@@ -19,7 +19,6 @@ from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
     GatewayDep,
-    example,
     json_response,
     problems,
 )
@@ -42,18 +41,6 @@ Cursor = Annotated[str | None, Query(max_length=2048, description="`next` of the
 _PROBLEMS = problems(
     "bad_request", "bad_cursor", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
 )
-_PAGE: dict[str, Any] = {"crossings": [], "incomplete": False, "next": "M6hTTl1L5hplc2NvcnQv"}
-_RECALL = {
-    "id": EXAMPLE_ID,
-    "signer": "kz/terminal/scale-1",
-    "by": "kz-kgd/officer",
-    "authority": "kz-kgd",
-    "reason": "It read 2 % low",
-    "list_sha256": EXAMPLE_ID,
-    "open": True,
-    "note_pending": True,
-    "informed": ["kz-kgd"],
-}
 
 
 @router.get(
@@ -66,7 +53,7 @@ _RECALL = {
         "of its rows says so. It follows neither the holds that the signer has lifted nor whom it has enrolled."
     ),
     response_model=ReliancePage,
-    responses={200: example(_PAGE), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def list_reliance(
     gateway: GatewayDep,
@@ -119,7 +106,7 @@ async def _starting(gateway: Gateway, caller: Principal, query: RelianceQuery) -
         "several pages."
     ),
     response_model=RecallPage,
-    responses={200: example({**_RECALL, **_PAGE, "next": None}), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def get_recall(
     gateway: GatewayDep,
@@ -159,7 +146,7 @@ async def get_recall(
     summary="Your trips that customs have recalled and not settled yet",
     description="It has trips of any age, newest first. It does not say whose statements were recalled, or why.",
     response_model=RecalledTripPage,
-    responses={200: example({"trips": [], "next": "M6hTTl1L5hplc2NvcnQv"}), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def list_recalled_trips(
     gateway: GatewayDep, caller: AnyParticipant, cursor: Cursor = None, limit: Limit = None

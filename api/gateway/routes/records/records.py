@@ -17,7 +17,6 @@ from pydantic import StringConstraints
 from comity._api.gateway.access.access import named_by_movement
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.models.examples import example_record
 from comity._api.gateway.models.records import (
     DeclarationResponse,
     MovementPage,
@@ -36,7 +35,6 @@ from comity._api.gateway.routes.common import (
     NO_STORE,
     Consistency,
     GatewayDep,
-    example,
     json_response,
     problems,
 )
@@ -87,9 +85,6 @@ PARTICIPANT_PREFIX = "registry/"
 
 router = APIRouter(tags=["records"])
 
-_EXAMPLE_DECLARATION = example_record("declaration", "ucr")
-_EXAMPLE_MOVEMENT = example_record("escort", "mrn")
-_EXAMPLE_PARTICIPANT = example_record("registry", "id")
 _PROBLEMS = problems(
     "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "read_not_confirmed"
 )
@@ -111,7 +106,7 @@ async def _record(gateway: Gateway, key: str, consistency: str) -> tuple[bytes, 
         "application/xml`: what the authorities decided, as WCO responses."
     ),
     response_model=DeclarationResponse,
-    responses={200: example(_EXAMPLE_DECLARATION), **_PROBLEMS, **problems("not_found", "no_decision_yet")},
+    responses={**_PROBLEMS, **problems("not_found", "no_decision_yet")},
 )
 async def get_declaration(
     request: Request,
@@ -136,7 +131,7 @@ async def get_declaration(
         "`Accept: application/vnd.gs1.epcis+json`, or `application/ld+json`: its events, as EPCIS 2.0."
     ),
     response_model=MovementResponse,
-    responses={200: example(_EXAMPLE_MOVEMENT), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def get_movement(
     request: Request,
@@ -163,10 +158,7 @@ async def get_movement(
         "another setting."
     ),
     response_model=MovementPage,
-    responses={
-        200: example({"movements": [_EXAMPLE_MOVEMENT["record"]], "next": "M6hTTl1L5hplc2NvcnQv"}),
-        **problems("bad_request", "bad_identifier", "bad_cursor", *AUTHENTICATION, "validators_unreachable"),
-    },
+    responses=problems("bad_request", "bad_identifier", "bad_cursor", *AUTHENTICATION, "validators_unreachable"),
 )
 async def list_movements(
     gateway: GatewayDep,
@@ -338,10 +330,7 @@ async def _visible(gateway: Gateway, caller: Principal, movements: list[Movement
         " connection, or its clock is wrong."
     ),
     response_model=ParticipantPage,
-    responses={
-        200: example({"participants": [_EXAMPLE_PARTICIPANT["record"]], "next": "M6hTTl1L5hplc2NvcnQv"}),
-        **problems("bad_request", "bad_cursor", *AUTHENTICATION, "validators_unreachable"),
-    },
+    responses=problems("bad_request", "bad_cursor", *AUTHENTICATION, "validators_unreachable"),
 )
 async def list_participants(
     gateway: GatewayDep,
@@ -383,7 +372,7 @@ async def list_participants(
         "the id ends in `/status-proof`."
     ),
     response_model=ParticipantResponse,
-    responses={200: example(_EXAMPLE_PARTICIPANT), **_PROBLEMS},
+    responses=_PROBLEMS,
 )
 async def get_participant(
     id: ParticipantInPath,

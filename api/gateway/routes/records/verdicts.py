@@ -22,7 +22,6 @@ from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
     GatewayDep,
-    example,
     json_response,
     problems,
     validate_identifier,
@@ -33,7 +32,6 @@ from comity._contracts.escort.record import Movement, movement_key
 from comity._contracts.kernel.identifiers import parse_mrn
 
 MAX_VERDICTS = 100
-_EXAMPLE = {"in_order": "yes", "needs_attention": False, "reasons": []}
 
 router = APIRouter(tags=["records"])
 
@@ -62,10 +60,7 @@ async def verdicts_of(gateway: Gateway, caller: Principal, movements: Sequence[M
         "declarations, so its verdict may differ."
     ),
     response_model=TripVerdicts,
-    responses={
-        200: example({"verdicts": {EXAMPLE_MRN: _EXAMPLE}}),
-        **problems("bad_request", "bad_identifier", *AUTHENTICATION, "validators_unreachable"),
-    },
+    responses=problems("bad_request", "bad_identifier", *AUTHENTICATION, "validators_unreachable"),
 )
 async def get_verdicts(
     gateway: GatewayDep,

@@ -10,7 +10,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.trips import movements_naming
 from comity._api.gateway.routes.callers import DeclarationViewer
-from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, example, problems
+from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, problems
 from comity._api.gateway.routes.subjects import UcrInPath
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.consignment import remaining_g
@@ -45,12 +45,9 @@ class DeclarationWhereabouts(Model):
         "such as under way, crossed or lost. For those who may see the declaration."
     ),
     response_model=DeclarationWhereabouts,
-    responses={
-        200: example({"masses_g": {"crossed": 26_000_000, "seized": 4_000_000}, "not_shipped_g": 0, "remaining_g": 0}),
-        **problems(
-            "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
-        ),
-    },
+    responses=problems(
+        "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
+    ),
 )
 async def get_declaration_summary(ucr: UcrInPath, gateway: GatewayDep, caller: DeclarationViewer) -> Response:
     content = await gateway.reports.get(("whereabouts", ucr), SUMMARY_TTL_S, lambda: _summary(gateway, ucr))

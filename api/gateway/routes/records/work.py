@@ -17,7 +17,7 @@ from fastapi.responses import Response
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.counts import CACHE_TTL_S, COUNT_LIMIT
-from comity._api.gateway.models.examples import EXAMPLE_MRN, EXAMPLE_VIEWS
+from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import (
     BeginningsDocument,
     CountsDocument,
@@ -35,7 +35,6 @@ from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
     GatewayDep,
-    example,
     json_response,
     problems,
 )
@@ -94,15 +93,6 @@ router = APIRouter(tags=["records"])
 # It sorts after every position in the validators' work list, which begins with a small rank.
 _AFTER_WORK_LIST = "\xfe"
 
-_POSSIBLE = {
-    "kind": "escort.resume",
-    "schema": "/v1/schemas/escort.resume",
-    "to": ["started", "at_border", "offered", "handed_over"],
-    "refused": {"outcome_code": 302, "outcome": "movement_transition_not_allowed"},
-    "superseded_by": [],
-    "followed_by": [],
-}
-_COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
 _MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
 _TASK = asdict(Task.of(["resume", "abort"], "kz-kgd", (OFFICER,)))
 DESCRIBED = {
@@ -123,7 +113,6 @@ DESCRIBED = {
     "priority": "trusted trader",
     "record": _MOVEMENT,
 }
-_WORK = {**DESCRIBED, "possible": [_POSSIBLE]}
 _LISTED = problems(
     "bad_request", "bad_identifier", "bad_cursor", *AUTHENTICATION, "validators_unreachable", "index_incomplete"
 )
@@ -144,10 +133,7 @@ Cursor = Annotated[str | None, Query(max_length=512, description="`next` of the 
         "statistics."
     ),
     response_model=DeclarationPage,
-    responses={
-        200: example({"declarations": [EXAMPLE_VIEWS["declaration"]], "next": "M6hTTl1L5hplc2NvcnQv"}),
-        **_LISTED,
-    },
+    responses=_LISTED,
 )
 async def list_declarations(
     gateway: GatewayDep,
@@ -265,7 +251,7 @@ def _months(first: str, last: str) -> tuple[str, ...]:
         "page is answered with 304."
     ),
     response_model=WorkPage,
-    responses={200: example({"work": [_WORK], "next": "M6hTTl1L5hplc2NvcnQv"}), **_LISTED},
+    responses=_LISTED,
 )
 async def get_work(
     gateway: GatewayDep,
@@ -372,12 +358,7 @@ def queue_query(caller: Principal, contract: str | None, post: str) -> ListQuery
         "The statements that create a new record: `escort.plan` for customs, `declaration.lodge` for a declarant."
     ),
     response_model=BeginningsDocument,
-    responses={
-        200: example(
-            {"possible": [{**_POSSIBLE, "kind": "escort.plan", "schema": "/v1/schemas/escort.plan", "to": ["planned"]}]}
-        ),
-        **problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable"),
-    },
+    responses=problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable"),
 )
 async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     if contract_of(contract) is None:
@@ -396,10 +377,7 @@ async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, ca
         "would be rejected now. Any other can still be rejected because of what you put in it."
     ),
     response_model=PossibleDocument,
-    responses={
-        200: example({"key": f"escort/{EXAMPLE_MRN}", "size": 4712, "record": _MOVEMENT, "possible": [_POSSIBLE]}),
-        **problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
-    },
+    responses=problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable"),
 )
 async def get_possible(
     contract: ContractInPath,
@@ -443,12 +421,9 @@ async def get_possible(
         "has no post yet."
     ),
     response_model=CountsDocument,
-    responses={
-        200: example(_COUNTS),
-        **problems(
-            "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
-        ),
-    },
+    responses=problems(
+        "bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
+    ),
     dependencies=[FIGURE_REQUEST],
 )
 async def get_counts(gateway: GatewayDep, caller: CustomsOrAuditor, post: PostDep = "") -> Response:

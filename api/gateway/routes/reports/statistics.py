@@ -50,24 +50,6 @@ class _BorderTime(Model):
     baseline: _Baseline | None = None
 
 
-_EXAMPLE_TRADE = {
-    "origin": "comity.example/bakhty-baketu",
-    "size": 4712,
-    "from": "2026-01",
-    "to": "2026-12",
-    "figures": [
-        {
-            "month": "2026-11",
-            "heading": "1001",
-            "home": "kz-kgd",
-            "partner": "cn-gacc",
-            "declarations": 31,
-            "declared_g": 861_800_000,
-            "recognised": 30,
-            "recognised_g": 834_000_000,
-        }
-    ],
-}
 _FIGURE = {"count": 812, "p50_ms": 184_000, "p95_ms": 8_760_000, "max_ms": 10_920_000}
 _EXAMPLE = {
     "origin": "comity.example/bakhty-baketu",
@@ -291,10 +273,7 @@ def _days(first: datetime.date | None, last: datetime.date | None) -> tuple[int,
         "was recognised than declared, ask `/v1/declarations` with `month` for the declarations behind the figure."
     ),
     response_model=TradeStatistics,
-    responses={
-        200: example(_EXAMPLE_TRADE),
-        **problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"),
-    },
+    responses=problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"),
 )
 async def get_trade(
     gateway: GatewayDep,

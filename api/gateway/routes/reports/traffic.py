@@ -8,13 +8,12 @@ from pydantic import Field
 
 from comity._api.gateway.access.viewers import RECORDS_PER_QUERY
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
 from comity._api.gateway.records.periods import Period, records_within
 from comity._api.gateway.records.scales import read_scale
 from comity._api.gateway.records.totals import first_crossing_ms, known_routes, read_totals
-from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, example, json_response, problems
+from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, json_response, problems
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, Days, DaysDep, PostDep, all_posts, today
 from comity._contracts.escort.record import decode_movement
@@ -113,16 +112,6 @@ class PostList(Model):
     posts: list[str]
 
 
-_POSTS = {"exit_post": "KZ/BAKHTY", "entry_post": "CNBKT"}
-_SUMS = {"trucks": 412, "mass_g": 13_596_000_000}
-_DAY = {"day": "2026-11-22", "departure": "kz-kgd", **_SUMS}
-_CAUSE = {"lane": "cn/baketu/lane-2", "cause": "seal_missing", "crossings": 11, "needed_person": 9}
-_BLOCKED = {"lane": "cn/baketu/lane-2", "stops": 9, "median_s": 38, "worst_s": 52}
-_SCALE = {"offset_ppm": -440, "listed": False, "reason": "", "mrns": []}
-_LANE = {"lane": "cn/baketu/lane-2", "trucks": 205, "poorly_read": 7, "scale": _SCALE}
-_TRUCK = {"mrn": EXAMPLE_MRN, **_POSTS, "vehicle": "KZ/777ABC18"}
-_CROSSING = {**_TRUCK, "departure": "kz-kgd", "crossed_ms": 1_795_312_800_123, "mass_g": 27_800_000}
-_VEHICLE = {**_TRUCK, "since_ms": 1_795_312_800_123, "host": "cn-gacc", "carrier": "kz/zhetysu-trans"}
 PROBLEMS = ("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete")
 
 
@@ -132,7 +121,7 @@ PROBLEMS = ("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "vali
     summary="The posts for which figures can be had",
     description="For customs and auditors. Those that are agreed now, and those that movements have used.",
     response_model=PostList,
-    responses={200: example({"posts": sorted(_POSTS.values())}), **problems(*PROBLEMS)},
+    responses=problems(*PROBLEMS),
 )
 async def get_posts(gateway: GatewayDep) -> Response:
     return json_response({"posts": await all_posts(gateway)}, 200, NO_STORE)
@@ -148,21 +137,7 @@ async def get_posts(gateway: GatewayDep) -> Response:
         "Days without traffic are left out."
     ),
     response_model=TrafficDocument,
-    responses={
-        200: example(
-            {
-                "figures": [_DAY],
-                "by_post": [_DAY | _POSTS],
-                **_SUMS,
-                "unaided": 403,
-                "causes": [_CAUSE],
-                "blocked": [_BLOCKED],
-                "lanes": [_LANE],
-                "days": 1,
-            }
-        ),
-        **problems(*PROBLEMS),
-    },
+    responses=problems(*PROBLEMS),
 )
 async def get_traffic(gateway: GatewayDep, days: DaysDep, post: PostDep) -> Response:
     routes = [each for each in await known_routes(gateway) if each.passes(post)]
@@ -212,7 +187,7 @@ async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> list[Tr
         "may be short or empty although more follow, so continue until `next` is null."
     ),
     response_model=CrossingPage,
-    responses={200: example({"crossings": [_CROSSING], "next": None}), **problems(*PROBLEMS, "bad_cursor")},
+    responses=problems(*PROBLEMS, "bad_cursor"),
 )
 async def list_crossings(
     gateway: GatewayDep,
@@ -249,7 +224,7 @@ async def list_crossings(
         "at that post."
     ),
     response_model=ForeignVehicles,
-    responses={200: example({"vehicles": [_VEHICLE]}), **problems(*PROBLEMS)},
+    responses=problems(*PROBLEMS),
 )
 async def get_foreign_vehicles(gateway: GatewayDep, post: PostDep) -> Response:
     found, _ = await read_totals(gateway, (totals.VEHICLES,), (totals.VEHICLES,), only_last=True)

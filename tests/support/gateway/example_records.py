@@ -1,9 +1,8 @@
-"""The whole records that the OpenAPI description shows as examples, made by the newest contracts."""
+"""A whole record of each contract that has a typed view, made by the newest contracts."""
 
-import json
 import time
 
-from comity._contracts.catalogue import default_versions, read_record
+from comity._contracts.catalogue import default_versions
 from tests.support.contracts import corridor as c
 
 AGENCY = "kz/agency/plant-health"
@@ -30,8 +29,3 @@ def example_records():
     ledger.send("document.issue", AGENCY, DOCUMENT, issued, key=c.key_of(AGENCY))
     subjects = {"escort": c.MRN, "declaration": c.UCR, "document": DOCUMENT, "registry": "kz/truck/t-001"}
     return {contract: ledger.state.records[f"{contract}/{subject}"] for contract, subject in subjects.items()}
-
-
-def render():
-    read = {contract: read_record(contract, raw) for contract, raw in example_records().items()}
-    return json.dumps({contract: kind.view(record) for contract, (kind, record) in read.items()}, indent=1) + "\n"
