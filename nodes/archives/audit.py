@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from comity._api.runtime.failures import UnavailableError, UsageError
 from comity._api.runtime.input_files import read_genesis, read_policy, read_small_file
 from comity._api.runtime.progress import Feedback
-from comity._contracts.audit.replay import ContractReplay, ObservedReplay
+from comity._contracts.audit import replay
 from comity._ledger.archive.entries import read_checkpoint, read_entries
 from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, is_archive
 from comity._ledger.audit.dask import ClusterUnavailable, on_cluster, source_digest
@@ -179,7 +179,7 @@ def _run(
             report = run(
                 inputs.directory,
                 inputs.policy,
-                ContractReplay() if collector is None else ObservedReplay(collector),
+                replay.ContractReplay() if collector is None else replay.ObservedReplay(collector),
                 progress=progress,
                 save=None if save_path is None else SaveTarget(save_path, inputs.program),
                 spread=spread or ProcessRunner(jobs),

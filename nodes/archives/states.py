@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
 from comity._api.runtime.progress import Feedback, Progress
-from comity._contracts.audit.replay import ContractReplay
+from comity._contracts.audit import replay
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity._ledger.audit.periods.export import due_month_end, export_states, month_ends, open_segments, proven_record
@@ -54,7 +54,7 @@ def make_states(
         if damage := (segments := open_segments(kept, log)).damage():
             feedback.tell(f"warning: {damage}: the states of the segments are made again")
             segments.discard()
-        added = export_states(directory, policy, ContractReplay(), kept, sizes, progress)
+        added = export_states(directory, policy, replay.ContractReplay(), kept, sizes, progress)
         return [StateFile.of(kept, size, records[size]) for size in added] if sizes else None
 
 
@@ -100,7 +100,7 @@ def add_due_state(
         log, _ = verified_log(directory, parsed)
         if due := due_month_end(kept, log):
             sizes = [due, *month_ends(log, due)] if all_months else [due]
-            for size in export_states(directory, parsed, ContractReplay(), kept, sizes, progress):
+            for size in export_states(directory, parsed, replay.ContractReplay(), kept, sizes, progress):
                 tell(f"{kept.path(size)}: saved the state at the end of a month")
     except (LedgerError, OSError) as error:
         tell(f"warning: {directory} is up to date, but its monthly state was not saved: {error}")

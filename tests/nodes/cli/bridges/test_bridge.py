@@ -7,10 +7,9 @@ from typing import Any
 
 import pytest
 
-from comity._api.bridge.fleet import recording
 from comity._api.bridge.fleet_recordings import write_synthetic_recording
+from comity._api.runtime.failures import UnavailableError
 from comity._nodes.cli.bridges.bridge import _BridgeOutput
-from comity._nodes.exit_status import EXIT_UNAVAILABLE
 from comity._nodes.terminal import escaping_streams
 
 
@@ -25,7 +24,7 @@ def test_a_log_on_a_full_disk_does_not_stop_the_bridge(monkeypatch: pytest.Monke
 FULL = OSError(28, "No space left on device")
 
 
-@pytest.mark.parametrize(("cause", "ends"), [(FULL, SystemExit), (KeyboardInterrupt(), KeyboardInterrupt)])
+@pytest.mark.parametrize(("cause", "ends"), [(FULL, UnavailableError), (KeyboardInterrupt(), KeyboardInterrupt)])
 def test_a_partial_recording_is_removed(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, cause: BaseException, ends: type[BaseException]
 ) -> None:
@@ -33,12 +32,11 @@ def test_a_partial_recording_is_removed(
         yield SimpleNamespace(line=lambda: "a message\n")
         raise cause
 
-    monkeypatch.setattr(recording, "drive", drive)
+    monkeypatch.setattr("comity._api.bridge.fleet_recordings.drive", drive)
     rules = SimpleNamespace(route=[(1, 2)], border_nodes=())
     config: Any = SimpleNamespace(
         maps={"a": SimpleNamespace(metres=lambda _: (0, 0))}, rules=rules, trucks=(), interface="", path=Path("a.toml")
     )
-    with pytest.raises(ends) as ended:
+    with pytest.raises(ends):
         write_synthetic_recording(config, tmp_path / "a.jsonl", (), 1, 1)
     assert not list(tmp_path.iterdir())
-    assert not isinstance(ended.value, SystemExit) or ended.value.code == EXIT_UNAVAILABLE

@@ -63,7 +63,7 @@ def test_an_update_from_a_ledger_without_a_majority_names_the_option(trust, tmp_
 def test_create_overwrites_nothing_and_names_the_authorities(trust, tmp_path):
     genesis = ("trust", "create", "--genesis", tmp_path / "genesis.cbor")
     assert trust.read_bytes() == three_periods()[0].first_day.encode()
-    assert "exists already" in run(*genesis, "--authority", KZ, "--out", trust, status=2)
+    assert "already exists" in run(*genesis, "--authority", KZ, "--out", trust, status=2)
     assert "kz-kgd, cn-gacc" in run(*genesis, "--authority", "kz", "--out", tmp_path / "other", status=2)
 
 
