@@ -585,7 +585,7 @@ class Operations:
     def _slow_request(self, method: str, path: str, body: bytes = b"") -> dict[str, Any]:
         headers = {"content-type": "application/json"} if body else {}
         request = Request(method, path, headers, body, authenticated=True, is_slow=True)
-        return exchange.json_of(self._run(exchange.exchange(request, self._driver.retry, self._driver._rng)))
+        return json_of(self._request(request))
 
     def put_erasure(self, raw: bytes) -> bool:
         """Submit a signed erasure request, or the response to one. Return False if the gateway already had it."""
