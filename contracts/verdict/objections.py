@@ -9,13 +9,13 @@ task. No barrier shuts for this doubt.
 
 | the objection | the trucks in doubt |
 | --- | --- |
-| a refusal names a truck | all others, except those that crossed before any mishap, once it has ended abroad |
+| a refusal names a truck | all others; once it has ended abroad, those since the refusal or an earlier return |
 | a started trip is turned away, is sent home or leaves goods behind | those handed over later |
 | at a handover, a document is stopped, has findings, or is unused and awaits a result | from that one on |
 
-**A doubt begins when the goods went home, even if the bad news or its statement comes later.** If the trip's record
-does not show that time, as after a shortage at a scale, it begins with that trip's loading. A certificate from before
-the contract `standing` shows only the objections that were on record at its truck's handover. Once 16 further
+**A doubt begins when the goods went home, even if the bad news or its statement comes later.** If that trip may have
+left a part of its load behind, or its record does not show the time, it begins with the loading. A certificate from
+before the contract `standing` shows only the objections that were on record at its truck's handover. Once 16 further
 objections have followed, a ruling no longer moves that time. If there were more than 16 before the export had its rows,
 all its trucks are in doubt.
 

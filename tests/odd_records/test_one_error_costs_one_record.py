@@ -68,6 +68,7 @@ LISTS = {
 WITHOUT_SUBJECTS = ("/v1/counts", "/v1/statistics/now", "/v1/statistics/vehicles", "/v1/fleet/obstacles")
 OTHER_ROUTES = {
     "it has its own test below": ["/v1/lanes/plates"],
+    "it decodes the trips as their list does": ["/v1/underived"],
     "it lists the gateway's own holds, even without their records": ["/v1/lanes/holds", "/v1/lanes/holds/lift"],
     "it counts the rows of the work queue and of other lists here": ["/v1/alerts"],
     "it reads the participants as their list does": ["/v1/terminal-gaps"],

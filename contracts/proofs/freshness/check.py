@@ -21,7 +21,7 @@ source then proves the present hash of the trip's record, and of each standing r
 
 - **Any change to those counts**, because a hash cannot show what has changed. Further trucks and ordinary imports
   change none of them, so a current file's notices and its line on the imports may be out of date. A document's
-  replacement does change them, and so does any objection to the lot's goods that went home.
+  replacement does change them, and so does any refusal or return of the lot's goods.
 - An earlier certificate, which has whole records, is compared by the rows that they give. Until its trip has rows, it
   is compared by the records, so another truck with the same declaration or permit gives `no`. A gateway of release
   0.14.0 cannot prove that a trip has no rows, and gives `not_shown` instead of `yes`.
