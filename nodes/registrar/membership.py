@@ -11,6 +11,7 @@ from comity._api.client.errors import Overloaded, ProblemError, Unavailable, Unr
 from comity._api.runtime.failures import RefusedError, UsageError
 from comity._api.runtime.input_files import read_small_file
 from comity._ledger.algorithms import PrivateKey
+from comity._ledger.binding import parse_genesis_sha256
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.parsing.text import UnparsableInput, decode_text
 from comity._ledger.tlog.entry import Genesis
@@ -31,7 +32,7 @@ from comity._ledger.tlog.signed_changes import (
     split_change,
     verify_chain,
 )
-from comity._ledger.tlog.trust import TrustFile, signed_changes_of, trust_policy
+from comity._ledger.tlog.trust import TrustFile, parse_trust_file, signed_changes_of, trust_policy
 from comity._nodes.registrar.handover import check_signers, handover_steps
 
 if TYPE_CHECKING:
@@ -66,8 +67,14 @@ class ChangeSource(NamedTuple):
             if self.gateway is not None:
                 with self.connect(self.gateway) as client:
                     notes = [note.encode() for note in client.membership()["changes"]]
+                    network = parse_genesis_sha256(client.status().get("genesis_sha256"))
             else:
-                notes = signed_changes_of(read_small_file(self.changes)) if self.changes is not None else []
+                data = b"" if self.changes is None else read_small_file(self.changes)
+                notes = signed_changes_of(data)
+                network = parse_trust_file(data).network if is_trust_file(data) else None
+            # Before the first change, no signature would show the mistake.
+            if network not in (None, MembershipRegister.of_genesis(genesis).network):
+                raise RefusedError(f"{self}: is of another network than --genesis")
             return verify_chain(genesis, notes)[-1], notes
         except (Malformed, Untrue) as error:
             raise RefusedError(f"{self}: the membership changes are invalid: {error}") from error

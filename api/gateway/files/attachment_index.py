@@ -114,6 +114,20 @@ class AttachmentIndex:
             settings.remove_setting(db, loss_setting(sha256))
             settings.remove_setting(db, _stored_setting(sha256))
 
+    def being_erased(self, subject: str) -> list[bytes]:
+        """Return the files of a subject's unfinished erasure."""
+        rows = self._rows("SELECT value FROM settings WHERE name = ?", f"{settings.ERASING} {subject}")
+        return [bytes.fromhex(each) for (value,) in rows for each in value.split()]
+
+    def mark_erasing(self, subject: str, hashes: Iterable[bytes]) -> None:
+        """Record the files of an erasure before it deletes them. Without files, the erasure is finished."""
+        name, value = f"{settings.ERASING} {subject}", " ".join(sorted(each.hex() for each in hashes))
+        with self._database.transaction() as db:
+            if value:
+                settings.set_setting(db, name, value)
+            else:
+                settings.remove_setting(db, name)
+
     def defer_deletion(self, sha256: bytes, at_s: int) -> None:
         """Record that a file is to be deleted as soon as no hold covers it."""
         with self._database.transaction() as db:

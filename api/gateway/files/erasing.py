@@ -15,7 +15,7 @@ keeps a signed record of that. The authorities' erasure requests and answers are
 
 The gateway first lists the files, and each legal hold that covers one of them. An officer or registrar signs that list.
 The gateway deletes nothing if a hold stands, or if a file has arrived since it made the list. If a new hold or an
-outage interrupts the deletion, the gateway reports which files are gone, and keeps no record until a run finishes.
+outage interrupts the deletion, the gateway reports which files are gone, and the next run that finishes records them.
 
 Several records may refer to one file, but it is erased only with the one that owns it. That is the declaration or
 movement whose id is written inside the file, or else the first whose statement referred to it.
@@ -102,7 +102,7 @@ class Eraser:
             raise disk_problem(error) from error
         subjects = await self._subjects(subject)
         left = _left(await self._files(principal, subjects))
-        # The plan cannot tell: a file that no statement names drops out of it when it is deleted.
+        # After the record, a deleted file that no statement names is no longer in the plan.
         gone = [each for each in sorted(named.difference(left)) if await in_storage_thread(store.is_deleted, each)]
         recorded = [each.statement.id_hex for each in records if await self._is_stored(each)]
         result = ErasureResult(
@@ -110,12 +110,13 @@ class Eraser:
         )
         if len(recorded) == len(records) and len(gone) == len(named):
             left = []  # the request is repeated, and later files are not part of it
-        if {*left, *gone} != named:
+        if {*left, *gone, *await self._unrecorded(subject)} != named:
             return result
         try:
             result.state = await self._holds.decide(partial(self._delete, subjects, left, result))
             if result.state == "erased":
                 await self._record(principal, records, result)
+                await in_storage_thread(self._attachments.store._index.mark_erasing, subject, ())
         except (Problem, OSError) as error:
             problem = error if isinstance(error, Problem) else disk_problem(error)
             result.state, result.reason = "interrupted", str(problem)
@@ -130,6 +131,8 @@ class Eraser:
         result.holds = await self._holds_against(subjects, left)
         if result.holds:
             return "held"
+        unrecorded = {*left, *map(bytes.fromhex, result.deleted), *await self._unrecorded(subjects[-1])}
+        await in_storage_thread(self._attachments.store._index.mark_erasing, subjects[-1], unrecorded)
         while left:
             result.in_doubt = [left[-1].hex()]  # a call that fails or times out may still have deleted it
             try:
@@ -161,7 +164,15 @@ class Eraser:
         for subject in subjects:
             for file in await self._attachments.about(principal, subject):
                 files.setdefault(bytes.fromhex(file["sha256"]), AttachmentAbout(**file, about=subject))
+        for sha256 in await self._unrecorded(subjects[-1]):
+            gone = AttachmentAbout(sha256=sha256.hex(), kind=None, state="deleted", on_ledger=False, about=subjects[-1])
+            files.setdefault(sha256, gone)
         return files
+
+    async def _unrecorded(self, subject: str) -> list[bytes]:
+        """Return the files that an interrupted erasure has deleted."""
+        begun = await in_storage_thread(self._attachments.store._index.being_erased, subject)
+        return [each for each in begun if await in_storage_thread(self._attachments.store._index.is_deleted, each)]
 
     async def _holds_against(self, subjects: list[str], files: list[bytes]) -> list[HoldDocument]:
         return [HoldDocument(**hold_view(each)) for each in await self._holds.covering(subjects, files)]

@@ -4,6 +4,7 @@ import asyncio
 import base64
 import errno
 import time
+from unittest.mock import Mock
 
 import pytest
 
@@ -14,9 +15,9 @@ from comity._api.gateway.files.journals import pause
 from comity._api.gateway.files.models import ErasurePlan, ErasureResult
 from comity._api.protocol.problems import code_of
 from comity._contracts.escort.telemetry import Fix, encode_telemetry
-from tests.api.gateway.test_holds import MRN, OTHER_MRN, kept, lifted, name, placed, say
 from tests.support.gateway.attachments_http import DECLARANT, TRUCK, publish_keys, put, sealed, sha
 from tests.support.gateway.erasures_http import OFFICER, OTHER_SIDE, asked, leave, people
+from tests.support.gateway.holds_http import MRN, OTHER_MRN, kept, lifted, name, placed, say
 from tests.support.gateway.people import UCR, declaration, movement, put_declaration, put_movement
 
 __all__ = ["people"]  # a fixture
@@ -229,3 +230,15 @@ async def test_only_this_authoritys_own_record_of_one_subject_deletes(trip):
     ):
         assert code_of((await send(trip, statements, who)).json()["type"]) == expected
     assert gone(trip) == set()
+
+
+async def test_the_next_run_records_the_files_of_an_interrupted_one_that_no_statement_names(people, monkeypatch):
+    for track in TRACKS:
+        assert (await put(people, TRUCK, track)).status_code == 201
+    before_second_deletion(people, monkeypatch, Mock(side_effect=OSError(errno.EIO, "I/O error")))
+    assert (await carry_out(people, await signed_plan(people, TRUCK))).state == "interrupted"
+
+    result = await carry_out(people, await signed_plan(people, TRUCK))
+
+    assert (result.state, set(result.deleted)) == ("erased", set(map(sha, TRACKS)))
+    assert (await plan_of(people, TRUCK)).recorded == result.recorded

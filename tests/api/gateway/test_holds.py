@@ -7,51 +7,25 @@ from typing import Any
 
 import pytest
 
-from comity._api.documents.attachments.holds import parse_hold, sign_hold, sign_lift
+from comity._api.documents.attachments.holds import parse_hold
 from comity._api.documents.attachments.kinds import ENVELOPE, PHOTO
 from comity._api.gateway.files.legal_holds import LegalHolds
 from comity._api.gateway.files.models import HoldPage
 from comity._api.protocol.problems import Problem, code_of
-from comity._contracts.escort.telemetry import Fix, batch_payload, encode_telemetry
+from comity._contracts.escort.telemetry import Fix, encode_telemetry
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import sign_statement
 from tests.support.gateway.attachments_http import BATCH, DECLARANT, TRUCK, publish_keys, put, sealed, sha
 from tests.support.gateway.erasures_http import COSE, OFFICER, OTHER_SIDE, asked, done, leave, people
-from tests.support.gateway.fake_validator import signed_statement
-from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.gateway.holds_http import MRN, OTHER_MRN, PICTURE, kept, lifted, name, placed, say
+from tests.support.gateway.people import UCR, declaration, movement, put_declaration, put_movement
 from tests.support.harnesses.served_gateway import ServedGateway
 
 __all__ = ["people"]  # a fixture
-MRN, OTHER_MRN = MRNS[0], MRNS[1]
 OTHER_BATCH = encode_telemetry([Fix(9_000, 1, 2, 3)])
 LATER_BATCH = encode_telemetry([Fix(10_000, 1, 2, 3)])
-PICTURE = b"\xff\xd8\xff picture"
 YEARS_S = 3_650 * 86_400
-
-
-def name(running: ServedGateway, mrn: str, data: bytes) -> None:
-    """Append the statement that links telemetry or a photo to a movement."""
-    kind, payload = "escort.seen", {"photo_sha256": hashlib.sha256(data).digest()}
-    if data != PICTURE:
-        kind, payload = "escort.position", {"batch": batch_payload(data)}
-    running.ledger.append(signed_statement(running.people[TRUCK], kind=kind, sub=mrn, payload=payload).raw)
-
-
-async def say(running: ServedGateway, who: str, raw: bytes) -> tuple[int, str]:
-    response = await running.http.post("/v1/holds", content=raw, headers={**running.auth(who), **COSE})
-    return response.status_code, "" if response.status_code == 200 else code_of(response.json()["type"])
-
-
-def placed(running: ServedGateway, subject: str = MRN, who: str = OFFICER, **changes: Any) -> bytes:
-    said = {"iss": who, "subject": subject, "authority": "kz-kgd", "reason": "order 12", "now_s": int(time.time())}
-    return sign_hold(running.people[who], **{**said, **changes}).raw
-
-
-def lifted(running: ServedGateway, *holds: bytes, subject: str = MRN) -> bytes:
-    ids = [parse_hold(each).statement.id for each in holds]
-    said = {"iss": OFFICER, "subject": subject, "authority": "kz-kgd", "reason": "case closed"}
-    return sign_lift(running.people[OFFICER], lifts=ids, now_s=int(time.time()), **said).raw
 
 
 async def shown(running: ServedGateway, who: str = OFFICER, **query: str) -> list[Any]:
@@ -75,10 +49,6 @@ def later(people: ServedGateway, monkeypatch: pytest.MonkeyPatch) -> ServedGatew
 
 def age(running: ServedGateway) -> None:
     running.gateway.attaching.store._clock = lambda: time.time() + YEARS_S
-
-
-def kept(running: ServedGateway, *files: bytes) -> list[bool]:
-    return [running.gateway.attaching.store.entry(hashlib.sha256(each).digest()) is not None for each in files]
 
 
 async def test_a_hold_protects_earlier_and_later_files_from_expiry_across_a_restart(later: ServedGateway) -> None:

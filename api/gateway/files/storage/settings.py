@@ -21,6 +21,8 @@ PAUSES = (RESTORED_S, DISAGREED_S, LATE_HOLDS)
 LOST = "lost"
 # With a hash: the kind of a lost or damaged file, and when it was stored. Its older versions expire by these.
 STORED = "stored"
+# With a subject: the files of an erasure that has begun and is not recorded yet. A deletion forgets a file's subject.
+ERASING = "erasing"
 # How many uploads a folder's index has recorded.
 UPLOADS = "uploads"
 # With the name of a table: how far the database has read and written that table's journal.

@@ -20,7 +20,7 @@ from comity._api.connect import errors as _errors
 from comity._api.connect.config import Amqp, CodeStep, Folder, Input, Listener
 from comity._api.connect.dead_letters import DeadLetters
 from comity._api.connect.followers.follower import Batch
-from comity._api.connect.followers.log_follower import _execute
+from comity._api.connect.followers.log_follower import _add_events
 from comity._api.connect.inputs import decider, inbox, signing
 from comity._api.connect.session import Secrets, Session
 from comity._api.connect.store import Store
@@ -28,6 +28,7 @@ from comity._api.connect.transports.amqp_reader import AmqpReader
 from comity._api.connect.transports.folder_reader import FolderReader
 from comity._api.connect.transports.webhook_listener import WebhookListener
 from comity._api.protocol.required_versions import required_versions
+from comity._contracts.audit.follower import follow_blocks
 from comity._contracts.catalogue import read_record
 from comity._contracts.execute import GOVERNED, BlockExecution
 from comity._contracts.kernel.outcome import Outcome
@@ -211,7 +212,9 @@ class Office:
     def _follow(self, _index=0):
         for block, statement in self.ledger.log[self.store.meta("position") :]:
             batch = Batch(self.store, self._session.me.id)
-            _execute(batch, block, [statement])
+            parsed = SimpleNamespace(record=block, entries=[b""], statements=partial(list, [statement]))
+            for effect in follow_blocks(batch, [parsed]):
+                _add_events(batch, effect)
             batch.commit(partial(self._session.route, self.store), position=block.first + 1, height=block.height)
 
     def _accept(self, source, *message):

@@ -202,7 +202,7 @@ def test_a_policy_with_a_log_key_that_was_replaced_is_not_written(
     first_day = TrustFile(Genesis.decode(office.genesis_path.read_bytes()), "kz-kgd")
     monkeypatch.setattr("comity._api.client.following.HISTORY_WAIT_S", 0)
     client = SimpleNamespace(
-        trust_file=first_day.encode, membership=lambda: {"changes": []}, governance=lambda: {"keys": keys}
+        status=dict, trust_file=first_day.encode, membership=lambda: {"changes": []}, governance=lambda: {"keys": keys}
     )
     monkeypatch.setattr("comity._nodes.cli.registrar.membership.open_client", lambda *_: nullcontext(client))
     out = office.directory / f"asked-{replaced}.policy"
@@ -216,6 +216,13 @@ def test_a_policy_with_a_log_key_that_was_replaced_is_not_written(
     else:
         assert result.exit_code == EXIT_OK, result.output
     assert out.exists() != replaced
+
+
+def test_a_gateway_of_another_network_is_refused_before_the_first_change(office, monkeypatch):
+    client = SimpleNamespace(status=lambda: {"genesis_sha256": "ab" * 32}, membership=lambda: {"changes": []})
+    monkeypatch.setattr("comity._nodes.cli.registrar.membership.open_client", lambda *_: nullcontext(client))
+    result = run_command("membership", "show", "--genesis", office.genesis_path, "--gateway", "http://127.0.0.1:1")
+    assert (result.exit_code, "another network" in result.output) == (EXIT_FAILED, True)
 
 
 def test_the_policy_of_an_unknown_authority_is_a_usage_error_and_writes_nothing(office: Office) -> None:
