@@ -1,9 +1,9 @@
 """Plates as people type them."""
 
-import click
 import pytest
 
 from comity._api.bridge.lane_stops import parse_name
+from comity._api.runtime.failures import UsageError
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
 from tests.support.contracts.plates import DOUBTS, SPELLINGS
@@ -22,5 +22,5 @@ def test_no_other_country_is_guessed(text):
 
 def test_an_outage_command_does_not_take_a_mistyped_container_for_a_fleet_number():
     assert parse_name("bkt-0003") == "fleet/BKT-0003"
-    with pytest.raises(click.UsageError):
+    with pytest.raises(UsageError):
         parse_name("CSQU-3054384")
