@@ -29,6 +29,7 @@ from comity._contracts.standing.rows import decode_row
 
 _STEPS_HOME = ("cancelled", "handover_refused", "sent_back", "returned", "aborted")
 _NEVER_MS = 2**63
+_SCALE_ERROR_PERCENT = 1
 _DROPPED_RETURNS_KEPT = 128  # earlier ones are merged, which can only widen a doubt
 
 
@@ -118,15 +119,24 @@ def _may_have_left_part(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     abroad_ms = (each.recorded_ms for each in timeline.custody if each.authority == trip.plan.destination)
     crossed_ms = next(abroad_ms, _NEVER_MS)
     at_home = (each for each in timeline.amendments if loaded_ms <= each.happened_ms and each.recorded_ms <= crossed_ms)
-    is_reloaded = sum(each.event == "load" for each in timeline.readings) > 1
     has_dropped_entries = len(timeline.amendments) >= MAX_DECISIONS_KEPT
     return (
-        is_reloaded
-        or has_dropped_entries
+        has_dropped_entries
+        or _has_other_load(trip)
         or _is_short(trip, ucr, trips)
         or any(_may_take_off(each, ucr) for each in at_home)
         or any(_may_show_loss(each) and each.recorded_ms < crossed_ms for each in timeline.findings)
     )
+
+
+def _has_other_load(trip: Movement) -> bool:
+    """Return whether the truck was loaded again, unless that only repeated the load within a scale's error."""
+    loads = [each for each in timeline_of(trip).readings if each.event == "load"]
+    if len(loads) < 2:
+        return False
+    masses_g = [each.goods_g or 0 for each in loads]
+    has_same_mass = 0 < (100 - _SCALE_ERROR_PERCENT) * max(masses_g) <= 100 * min(masses_g)
+    return not has_same_mass or len({(each.containers, each.quantities) for each in loads}) > 1
 
 
 def _is_short(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
@@ -145,6 +155,8 @@ def _may_take_off(amendment: Amendment, ucr: str) -> bool:
     old_containers, new_containers = changes.get("containers", ((), ()))
     if not set(old_containers) <= set(new_containers):
         return True
+    if "removed_g" in changes:  # it names where the goods went, and any further loss is a finding
+        return False
     if "shares" in changes:
         old_g, new_g = (sum(mass_g for each, mass_g in shares if each == ucr) for shares in changes["shares"])
         return bool(new_g < old_g)
