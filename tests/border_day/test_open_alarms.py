@@ -199,7 +199,9 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
         post.report(status | {"results": {order["id"]: result for order in orders if result}})
 
     with local_gateway() as post, post.client() as client:
-        monkeypatch.setattr(alarms, "open_session", lambda *_, **__: nullcontext(SimpleNamespace(client=client)))
+        monkeypatch.setattr(
+            alarms, "open_session", lambda *_, **__: nullcontext(SimpleNamespace(client=client, send=None))
+        )
         monkeypatch.setattr(lane_alarms, "time", SimpleNamespace(sleep=let_lane_answer))
         monkeypatch.setattr(lane_alarms, "_CONFIRMATION_S", 1)
         earlier = post.border.trip(post.border.declare(), "discharged", vehicle=PLATE)

@@ -12,7 +12,7 @@ import pytest
 
 from comity._api.bridge.config import LaneConfig
 from comity._api.bridge.lane_runner import run_lane
-from comity._api.client import failover
+from comity._api.runtime.failures import UnavailableError
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.config.lane import load_lane_config
 from tests.support.commands import run_command
@@ -59,7 +59,7 @@ def set_up(folder: Path, monkeypatch: pytest.MonkeyPatch, link: ScriptedLink) ->
     async def gateway(*_: Any, **__: Any) -> AsyncIterator[ScriptedLink]:
         yield link
 
-    monkeypatch.setattr(failover, "client_of", gateway)
+    monkeypatch.setattr("comity._api.bridge.lane_runner.client_of", gateway)
     (folder / "gate.key").write_bytes(PrivateKey.generate().to_pem())
     (folder / "kz.policy").write_bytes(POLICY)
     file = written(folder)
@@ -84,7 +84,7 @@ async def test_a_dry_run_sends_no_photo(tmp_path: Path, monkeypatch: pytest.Monk
 
 
 async def test_two_lanes_do_not_keep_their_vehicles_in_one_folder(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """After a power cut, each would open its barrier for the vehicle of the other."""
     file = set_up(tmp_path, monkeypatch, ScriptedLink(ledger_at("started")))
@@ -93,10 +93,8 @@ async def test_two_lanes_do_not_keep_their_vehicles_in_one_folder(
     told = asyncio.Event()
     told.set()
     async with lane(file, Said(), dry_run=False):
-        with pytest.raises(SystemExit) as ended:
+        with pytest.raises(UnavailableError, match="give each lane its own folder as `data`"):
             await run_lane(config_of(other), told, Said(), dry_run=False)
-    assert ended.value.code == 3
-    assert "give each lane its own folder as `data`" in capsys.readouterr().err
     async with lane(other, Said(), dry_run=False):
         pass
 

@@ -217,5 +217,5 @@ async def test_only_a_local_proxy_may_name_the_client_by_default(
 
 def test_the_documented_proxy_replaces_the_address_that_a_client_names() -> None:
     page = (Path(__file__).resolve().parents[4] / "docs" / "guides/gateways.md").read_text()
-    _, location = page.split("proxy_pass http://127.0.0.1:7006;")
+    _, location = page.split("proxy_pass http://127.0.0.1:7006;", 1)
     assert "proxy_set_header X-Forwarded-For $remote_addr;" in location.partition("}")[0]

@@ -57,7 +57,9 @@ def found_network(folder):
 
 def founded_desk(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("comity._nodes.cli.servers.install._status", lambda *_, **__: {"ready": False, "state": "down"})
+    monkeypatch.setattr(
+        "comity._nodes.setup.installation.comparison._status", lambda *_, **__: {"ready": False, "state": "down"}
+    )
     host = RecordingHost()
     monkeypatch.setattr(machine, "Host", lambda: host)
     with prepared("founded-installation", found_network) as folder:
