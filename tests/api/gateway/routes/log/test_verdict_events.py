@@ -216,15 +216,14 @@ async def test_a_second_refusal_reaches_the_listeners_of_a_freed_truck():
     assert sorted(news(await listener.read())) == [(second, "no"), (third, "not_yet")]
 
 
-async def test_a_ruling_reaches_the_trucks_of_an_export_that_its_trip_no_longer_carries():
+async def test_an_amendment_reaches_the_trucks_of_the_export_that_it_takes_off():
     post = IndexedPost()
     ucr, other = post.declare(300), post.declare(300)
     turned_away, since = post.trip(ucr, "offered"), post.trip(ucr, "discharged")
     post.do("refuse_handover", CN, turned_away, REASON)
-    post.do("amend", KZ, turned_away, {"declarations": [other], "reason_code": "data_error"})
     listener = Listener(post, STEPPE)
     await listener.read()
 
-    post.rule(turned_away, "returned")
+    post.do("amend", KZ, turned_away, {"declarations": [other], "reason_code": "data_error"})
 
     assert (since, "not_yet") in news(await listener.read())
