@@ -23,7 +23,6 @@ from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.drivers.mqtt_connection import Confirmation, Unacknowledged, connect
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.bridge.lane_runner import run_lane
-from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
@@ -121,7 +120,7 @@ async def lane(file: Path, link: ScriptedLink, monkeypatch: pytest.MonkeyPatch) 
         return {"orders": [], "holds": [], "wanted_photos": []}
 
     link._report_lane = report_lane
-    monkeypatch.setattr(failover, "client_of", gateway)
+    monkeypatch.setattr("comity._api.bridge.lane_runner.client_of", gateway)
     said, told = Said(), asyncio.Event()
     running = asyncio.create_task(run_lane(load_lane_config(file), told, said, dry_run=False))
     try:

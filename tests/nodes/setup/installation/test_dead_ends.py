@@ -196,6 +196,6 @@ def test_a_replaced_key_is_named_while_it_stays_active_and_a_spare_one_is_not(ch
 
 def test_a_refused_registrar_is_told_which_setting_names_the_key(monkeypatch):
     refusal = ProblemError("token_untrusted", {"detail": "key expired"})
-    monkeypatch.setattr("comity._nodes.cli.servers.install._status", lambda *_, **__: {"ready": True})
-    monkeypatch.setattr("comity._api.client.sdk.blocking_connection.connect", mock.Mock(side_effect=refusal))
+    monkeypatch.setattr("comity._nodes.setup.installation.comparison._status", lambda *_, **__: {"ready": True})
+    monkeypatch.setattr("comity._nodes.setup.installation.comparison.connect", mock.Mock(side_effect=refusal))
     assert "`registrar_key` in ru-fts.toml" in apply(status=1)

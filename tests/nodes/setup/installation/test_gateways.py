@@ -51,7 +51,9 @@ def found():
 @pytest.fixture(autouse=True)
 def _desk(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("comity._nodes.cli.servers.install._status", lambda *_, **__: {"ready": False, "state": "down"})
+    monkeypatch.setattr(
+        "comity._nodes.setup.installation.comparison._status", lambda *_, **__: {"ready": False, "state": "down"}
+    )
     with prepared("least-installation", found_in) as folder:
         shutil.copytree(folder, tmp_path, dirs_exist_ok=True)
 

@@ -269,7 +269,7 @@ def test_a_lost_desk_is_restored_from_the_guides_list_and_never_founded_again(mo
     shutil.copy(FILE, "new")
     monkeypatch.chdir("new")
     answer = {"authority": "ru-fts", "ready": False, "state": "starting"}
-    monkeypatch.setattr("comity._nodes.cli.servers.install._status", lambda *_, **__: answer)
+    monkeypatch.setattr("comity._nodes.setup.installation.comparison._status", lambda *_, **__: answer)
     assert "is already founded" in apply(status=2)
     assert not Path("ru-fts").exists()
     restore_listed_files(tmp_path, ".")
