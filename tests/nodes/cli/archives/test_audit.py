@@ -341,7 +341,7 @@ def test_a_missing_report_folder_is_detected_before_the_audit_starts(
 ) -> None:
     exported(world, tmp_path)
     monkeypatch.setattr(
-        "comity._ledger.audit.run.audit_archive", lambda *_, **__: pytest.fail("it was audited all the same")
+        "comity._nodes.archives.audit.audit_archive", lambda *_, **__: pytest.fail("it was audited all the same")
     )
     for option in ("--html", "--save"):
         result = run(tmp_path, world, option, tmp_path / "nowhere/file")
