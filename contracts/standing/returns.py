@@ -119,12 +119,13 @@ def _may_have_left_part(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     abroad_ms = (each.recorded_ms for each in timeline.custody if each.authority == trip.plan.destination)
     crossed_ms = next(abroad_ms, _NEVER_MS)
     at_home = (each for each in timeline.amendments if loaded_ms <= each.happened_ms and each.recorded_ms <= crossed_ms)
+    removed_g = sum(each.mass_g for each in timeline.supplement.removed if each.ucr == ucr)
     has_dropped_entries = len(timeline.amendments) >= MAX_DECISIONS_KEPT
     return (
         has_dropped_entries
         or _has_other_load(trip)
         or _is_short(trip, ucr, trips)
-        or any(_may_take_off(each, ucr) for each in at_home)
+        or any(_may_take_off(each, ucr, removed_g) for each in at_home)
         or any(_may_show_loss(each) and each.recorded_ms < crossed_ms for each in timeline.findings)
     )
 
@@ -136,7 +137,8 @@ def _has_other_load(trip: Movement) -> bool:
         return False
     masses_g = [each.goods_g or 0 for each in loads]
     has_same_mass = 0 < (100 - _SCALE_ERROR_PERCENT) * max(masses_g) <= 100 * min(masses_g)
-    return not has_same_mass or len({(each.containers, each.quantities) for each in loads}) > 1
+    is_shared = len(timeline_of(trip).lots) > 1  # a reading does not keep the shares
+    return is_shared or not has_same_mass or len({(each.containers, each.quantities) for each in loads}) > 1
 
 
 def _is_short(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
@@ -150,19 +152,20 @@ def _is_short(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     )
 
 
-def _may_take_off(amendment: Amendment, ucr: str) -> bool:
+def _may_take_off(amendment: Amendment, ucr: str, removed_g: int) -> bool:
+    """`removed_g` is the mass of the export that the trip has named as removed."""
     changes = {field: (old, new) for field, old, new in amendment.changes}
     old_containers, new_containers = changes.get("containers", ((), ()))
     if not set(old_containers) <= set(new_containers):
         return True
-    if "removed_g" in changes:  # it names where the goods went, and any further loss is a finding
-        return False
+    removed_before_g, removed_now_g = changes.get("removed_g", (0, 0))
+    named_g = min(removed_now_g - removed_before_g, removed_g)  # `_is_short` judges where these went
     if "shares" in changes:
         old_g, new_g = (sum(mass_g for each, mass_g in shares if each == ucr) for shares in changes["shares"])
-        return bool(new_g < old_g)
+        return bool(old_g - new_g > named_g)
     old_ucrs, new_ucrs = changes.get("declarations", ((), ()))
     old_g, new_g = changes.get("goods_g", (0, 0))
-    return (ucr in old_ucrs and ucr not in new_ucrs) or (new_g or 0) < (old_g or 0)
+    return (ucr in old_ucrs and ucr not in new_ucrs) or (old_g or 0) - (new_g or 0) > named_g
 
 
 def _may_show_loss(finding: Finding) -> bool:

@@ -134,6 +134,39 @@ def test_a_load_that_is_made_up_again_still_dates_the_doubt(is_shared):
     assert verdict(post, since) == "not_yet"
 
 
+def reloaded_with_other_shares(post, ucr, other):
+    mrn = post.trip([ucr, other], "loaded", load={"shares": shares({ucr: 15, other: 15})})
+    weighing = {"containers": [], "mass_g": 45 * T, "tare_g": 15 * T}
+    post.do("load", GATE, mrn, weighing | {"shares": shares({ucr: 5, other: 25})})
+    return lambda: (post.do("note", KZ, mrn, FINDINGS), post.do("end", KZ, mrn, {"result": "cancelled", **HEALTH}))
+
+
+def taken_off_beside_a_sample(post, ucr, other):
+    halves = {"shares": shares({ucr: 15, other: 15})}
+    mrn = post.trip([ucr, other], "at_border", load=halves)
+    sample = [{"ucr": other, "mass_g": 2000, "fate": "destroyed"}]
+    post.do("amend", KZ, mrn, BREAKDOWN | {"declarations": [other], "mass_g": 30 * T, "removed": sample})
+
+    def go_home():
+        post.do("amend", KZ, mrn, BREAKDOWN | {"declarations": [ucr, other], "mass_g": 45 * T} | halves)
+        post.do("end", KZ, mrn, {"result": "returned", **HEALTH})
+
+    return go_home
+
+
+@pytest.mark.parametrize("mishap", [reloaded_with_other_shares, taken_off_beside_a_sample])
+def test_a_shared_truck_that_leaves_one_export_behind_dates_its_doubt(mishap):
+    post = MemoryPost()
+    ucr = post.declare(300)
+    go_home = mishap(post, ucr, post.declare(300))
+    since = post.trip(ucr, "discharged")
+    post.wait(600)
+
+    go_home()
+
+    assert verdict(post, since) == "not_yet"
+
+
 COUNTED = {"quantities": [{"unit": "H87", "amount": "1000"}]}
 
 
