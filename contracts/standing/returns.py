@@ -119,13 +119,13 @@ def _may_have_left_part(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     abroad_ms = (each.recorded_ms for each in timeline.custody if each.authority == trip.plan.destination)
     crossed_ms = next(abroad_ms, _NEVER_MS)
     at_home = (each for each in timeline.amendments if loaded_ms <= each.happened_ms and each.recorded_ms <= crossed_ms)
-    removed_g = sum(each.mass_g for each in timeline.supplement.removed if each.ucr == ucr)
+    has_only_own_removals = all(each.ucr == ucr for each in timeline.supplement.removed)
     has_dropped_entries = len(timeline.amendments) >= MAX_DECISIONS_KEPT
     return (
         has_dropped_entries
         or _has_other_load(trip)
         or _is_short(trip, ucr, trips)
-        or any(_may_take_off(each, ucr, removed_g) for each in at_home)
+        or any(_may_take_off(each, ucr, has_only_own_removals) for each in at_home)
         or any(_may_show_loss(each) and each.recorded_ms < crossed_ms for each in timeline.findings)
     )
 
@@ -152,14 +152,14 @@ def _is_short(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     )
 
 
-def _may_take_off(amendment: Amendment, ucr: str, removed_g: int) -> bool:
-    """`removed_g` is the mass of the export that the trip has named as removed."""
+def _may_take_off(amendment: Amendment, ucr: str, has_only_own_removals: bool) -> bool:
+    """An amendment keeps only the total of its removals, so that explains a loss only if all are of this export."""
     changes = {field: (old, new) for field, old, new in amendment.changes}
     old_containers, new_containers = changes.get("containers", ((), ()))
     if not set(old_containers) <= set(new_containers):
         return True
     removed_before_g, removed_now_g = changes.get("removed_g", (0, 0))
-    named_g = min(removed_now_g - removed_before_g, removed_g)  # `_is_short` judges where these went
+    named_g = removed_now_g - removed_before_g if has_only_own_removals else 0  # `_is_short` judges where they went
     if "shares" in changes:
         old_g, new_g = (sum(mass_g for each, mass_g in shares if each == ucr) for shares in changes["shares"])
         return bool(old_g - new_g > named_g)

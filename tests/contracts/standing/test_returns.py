@@ -154,7 +154,20 @@ def taken_off_beside_a_sample(post, ucr, other):
     return go_home
 
 
-@pytest.mark.parametrize("mishap", [reloaded_with_other_shares, taken_off_beside_a_sample])
+def lost_beside_two_seizures(post, ucr, other):
+    mrn = post.trip([ucr, other], "at_border", load={"shares": shares({ucr: 15, other: 15})})
+    own, others = ({"removed": [{"ucr": each, "mass_g": 5 * T, "fate": "seized"}]} for each in (ucr, other))
+    post.do("amend", KZ, mrn, BREAKDOWN | own)
+    post.do("amend", KZ, mrn, BREAKDOWN | others | {"shares": shares({ucr: 6, other: 14})})
+
+    def go_home():
+        post.do("amend", KZ, mrn, BREAKDOWN | {"shares": shares({ucr: 10, other: 10})})
+        post.do("end", KZ, mrn, {"result": "returned", **HEALTH})
+
+    return go_home
+
+
+@pytest.mark.parametrize("mishap", [reloaded_with_other_shares, taken_off_beside_a_sample, lost_beside_two_seizures])
 def test_a_shared_truck_that_leaves_one_export_behind_dates_its_doubt(mishap):
     post = MemoryPost()
     ucr = post.declare(300)
