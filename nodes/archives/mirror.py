@@ -11,7 +11,7 @@ readable only by your user. To let a web server or other users read it, run `chm
 
 `comity export` and `comity mirror` fetch only new entries, even after a power cut. To detect disk corruption, each run
 also verifies the next 1,024 old bundles of 256 entries, and fetches damaged ones again with a warning. The file
-`archive.recheck` records the progress.
+`archive.recheck` records the progress. Give an archive a folder of its own, because any other file fails its audit.
 """
 
 import time

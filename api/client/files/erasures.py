@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from comity._api.client.errors import ClientError
 from comity._api.client.exchange import is_temporary_error
 from comity._api.client.files.legal_holds import LegalHold
-from comity._api.client.files.signed_records import Checked, Signatory, SignedRecord, check_records, in_hex
+from comity._api.client.files.signed_records import CheckedRecord, Signatory, SignedRecord, check_records, in_hex
 from comity._api.client.sdk.record import Record
 from comity._api.documents.attachments.erasure import parse_erasure, sign_done, sign_refusal, sign_request
 from comity._api.runtime.failures import RefusedError, UnavailableError, UsageError
@@ -139,7 +139,7 @@ def _is_requested(client: Client, subject: str) -> bool:
     return any(each["open"] for each in client.erasures(subject))
 
 
-def list_erasures(client: Client, subject: str = "") -> list[Checked[ErasureRecord]]:
+def list_erasures(client: Client, subject: str = "") -> list[CheckedRecord[ErasureRecord]]:
     """Return the requests and answers about a subject, or about all."""
 
     def parse(raw: bytes) -> tuple[Statement, dict[str, Any]]:

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from comity._api.client.files.signed_records import Checked, Signatory, SignedRecord, check_records, in_hex
+from comity._api.client.files.signed_records import CheckedRecord, Signatory, SignedRecord, check_records, in_hex
 from comity._api.documents.attachments.holds import parse_hold, sign_hold, sign_lift
 from comity._api.runtime.failures import RefusedError
 from comity._ledger.statement import Statement
@@ -20,7 +20,7 @@ class LegalHold(SignedRecord):
     stands: bool
 
 
-def list_holds(client: Client, subject: str = "") -> list[Checked[LegalHold]]:
+def list_holds(client: Client, subject: str = "") -> list[CheckedRecord[LegalHold]]:
     """Return the holds and lifts on a subject, or on all."""
 
     def parse(raw: bytes) -> tuple[Statement, dict[str, Any]]:

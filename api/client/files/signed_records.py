@@ -52,7 +52,7 @@ class SignedRecord(Record):
 
 
 @dataclass(frozen=True, slots=True)
-class Checked[R: SignedRecord]:
+class CheckedRecord[R: SignedRecord]:
     """A listed record. It is authentic if it matches its statement, and a key enrolled for its issuer signed that."""
 
     record: R
@@ -61,7 +61,7 @@ class Checked[R: SignedRecord]:
 
 def check_records[R: SignedRecord](
     client: Client, records: Iterable[R], parse: Callable[[bytes], tuple[Statement, Mapping[str, Any]]]
-) -> list[Checked[R]]:
+) -> list[CheckedRecord[R]]:
     """Check each record. `parse` returns a statement, and the further members that its record must have."""
     keys: dict[str, dict[str, str]] = {}
 
@@ -80,7 +80,7 @@ def check_records[R: SignedRecord](
             return False
         return True
 
-    return [Checked(each, is_authentic(each)) for each in records]
+    return [CheckedRecord(each, is_authentic(each)) for each in records]
 
 
 def in_hex(hashes: Iterable[bytes] | None) -> list[str] | None:

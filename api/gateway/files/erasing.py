@@ -16,6 +16,7 @@ keeps a signed record of that. The authorities' erasure requests and answers are
 The gateway first lists the files, and each legal hold that covers one of them. An officer or registrar signs that list.
 The gateway deletes nothing if a hold stands, or if a file has arrived since it made the list. If a new hold or an
 outage interrupts the deletion, the gateway reports which files are gone, and the next run that finishes records them.
+A hold that arrives after the last deletion also counts as an interruption, and delays the record until it is lifted.
 
 Several records may refer to one file, but it is erased only with the one that owns it. That is the declaration or
 movement whose id is written inside the file, or else the first whose statement referred to it.

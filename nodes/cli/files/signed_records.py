@@ -6,7 +6,7 @@ from contextlib import contextmanager
 
 import click
 
-from comity._api.client.files.signed_records import Checked, Signatory, SignedRecord
+from comity._api.client.files.signed_records import CheckedRecord, Signatory, SignedRecord
 from comity._api.runtime.private_keys import private_key
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.safe_text import printable_line
@@ -26,7 +26,7 @@ def record_line(record: SignedRecord, state: str, reason: str | None) -> str:
 
 
 def show_records[R: SignedRecord](
-    name: str, rows: Sequence[Checked[R]], line: Callable[[R], str], summary: str, *, as_json: bool
+    name: str, rows: Sequence[CheckedRecord[R]], line: Callable[[R], str], summary: str, *, as_json: bool
 ) -> None:
     if as_json:
         click.echo(json.dumps({name: [{**each.record.json, "holds": each.is_authentic} for each in rows]}, indent=2))
