@@ -1,14 +1,15 @@
 // Starts the console.
 //
-// The page has no build step, and uses only the public HTTP API. `core` has keys, requests and formats, `ui` the design
-// system, and `vendor` the libraries with their licences. Each folder of `screens` brings its own screens and
-// navigation. Texts are in the message catalogue (CONTRIBUTING.md).
+// The page has no build step: the gateway joins its modules when it serves them (`routes/pages/bundler.py`). It uses
+// only the public HTTP API. `core` has keys, requests and formats, `ui` the design system, and `vendor` the libraries
+// with their licences. Each folder of `screens` brings its own screens and navigation. Texts are in the message
+// catalogue (CONTRIBUTING.md).
 //
 // `python -m tests.browser.screens FOLDER ru,zh` saves a picture of every screen, dialog and hand-made form at both
 // sizes. The tests fail on a route that it leaves out, on a missing translation and on clipped text.
 
 import "./vendor/core-js.js";
-import { refreshCorridor } from "./core/corridor.js";
+import { corridor, refreshCorridor } from "./core/corridor.js";
 import { health, refreshHealth } from "./core/gateway.js";
 import { html } from "./core/html.js";
 import { migrate } from "./core/keyring.js";
@@ -21,6 +22,7 @@ import { render } from "./vendor/preact.js";
 
 const HEALTH_EVERY_MS = 2_000;
 const CORRIDOR_EVERY_MS = 30_000;
+const LIBRARIES_AFTER_MS = 3_000;
 
 const isReady = () => Boolean(health.value.status?.ready) && !health.value.away;
 
@@ -43,7 +45,9 @@ function applyTheme() {
 if ("unsupported" in document.documentElement.dataset) throw new Error("this browser cannot run the console");
 applyTheme();
 theme.subscribe(applyTheme);
-await Promise.all([migrate(), watchHealth(), watchCorridor()]);
+const refreshed = Promise.all([watchHealth(), watchCorridor()]);
+// A browser that has been here before starts with what it has stored.
+await Promise.all([migrate(), (health.value.status && corridor.value.posts.length) || refreshed]);
 await startSession();
 startShortcuts();
 render(html`<${App} />`, document.body.appendChild(document.createElement("div")));
@@ -51,3 +55,5 @@ document.documentElement.dataset.ready = "yes";
 // Files wait for their signer, so every sign-in may have something to send.
 session.subscribe(({ phase }) => phase === "active" && send());
 send();
+// After the first screen, but before the link fails or an upgrade withdraws this release's files.
+setTimeout(() => Promise.allSettled([import("./vendor/leaflet.js"), import("./vendor/uplot.js")]), LIBRARIES_AFTER_MS);

@@ -9,7 +9,7 @@ from comity._ledger.algorithms import ES256, PrivateKey
 from comity._ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity._ledger.statement import parse_statement
 from tests.browser.scenes import address, say
-from tests.support.browser.console import accessibility_faults, give_reason, go, settled, sign, stored
+from tests.support.browser.console import accessibility_faults, give_reason, go, serve_source, settled, sign, stored
 from tests.support.harnesses.demo_network import KZ
 
 PIN = "704913"
@@ -229,7 +229,9 @@ def test_a_key_a_statement_and_a_draft_of_the_last_release_survive(computers, co
     page = computers.open(console.replace("/console/", "/verify/"))
     status = page.request.get(console.replace("/console/", "/v1/status")).json()
     scope = {"audience": status["token_audience"], "ledger": status["genesis_sha256"]}
+    page.route("**/console/core/*", serve_source)  # the bundle would start the console
     key = page.evaluate(STORE_AS_RELEASED, {"participant": who, "unsent": unsent.mrn, "drafted": drafted.mrn, **scope})
+    page.unroute_all()
     say(corridor, f"{KZ}/registrar", "registry.enrol", who, {"key": bytes(key), "roles": ["customs.officer"]})
 
     page.goto(f"{console}#/sign/escort.abort/{drafted.mrn}")

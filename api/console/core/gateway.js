@@ -22,7 +22,7 @@ import { now_s, renewingTokens, signToken, TOKEN_RENEWAL_S } from "./signing.js"
  * @property {number} [timeout_ms]
  */
 
-const ROOT = new URL("../..", import.meta.url);
+const ROOT = new URL("..", globalThis.location?.href ?? import.meta.url);
 const TIMEOUT_MS = 15_000;
 const STATUS_STORAGE_KEY = "comity.status";
 const PROBLEM_TYPE = /^urn:comity:problem:([\w-]+)$/;

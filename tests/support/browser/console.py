@@ -226,19 +226,20 @@ def without_gateway(computers: Computers) -> Callable[[list[list[Any]]], list[An
     return lambda calls: page.evaluate(_CALL, calls)
 
 
+def serve_source(route: Route) -> None:
+    """Answer with a file of a page as it is written, and not as part of a gateway's bundle."""
+    folder, _, name = urlsplit(route.request.url).path[1:].partition("/")
+    content = pages_of(folder).get(name) if folder in ("console", "verify") else None
+    if content is None:
+        route.abort()
+    else:
+        route.fulfill(body=content, content_type=MEDIA_TYPES[name.rpartition(".")[2]])
+
+
 def page_without_gateway(computers: Computers) -> Page:
     """Open the console from its files."""
-
-    def serve(route: Route) -> None:
-        folder, _, name = urlsplit(route.request.url).path[1:].partition("/")
-        content = pages_of(folder).get(name) if folder in ("console", "verify") else None
-        if content is None:
-            route.abort()
-        else:
-            route.fulfill(body=content, content_type=MEDIA_TYPES[name.rpartition(".")[2]])
-
     page = computers.open("about:blank")
-    page.route("**/*", serve)
+    page.route("**/*", serve_source)
     page.goto("http://localhost/console/index.html")
     expect(page.locator("h1")).to_be_visible()
     return page

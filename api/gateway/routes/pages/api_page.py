@@ -28,7 +28,7 @@ router = APIRouter()
 
 @router.get("/docs", include_in_schema=False)
 async def get_docs(request: Request) -> Response:
-    return page_response(request, pages_of("docs"), _PAGE, HEADERS)
+    return await page_response(request, pages_of("docs"), _PAGE, HEADERS)
 
 
 @router.get("/docs/{name:path}", include_in_schema=False)
@@ -37,7 +37,7 @@ async def get_docs_file(request: Request, name: str) -> Response:
         # The page's links are relative to `/docs`. So is this one, so that a proxy's path prefix is preserved.
         return RedirectResponse("../docs", 308)
     pages = {name: _description_script(request.app)} if name == _DESCRIPTION else pages_of("docs")
-    return page_response(request, pages, name, HEADERS)
+    return await page_response(request, pages, name, HEADERS)
 
 
 def _description_script(app: FastAPI) -> bytes:

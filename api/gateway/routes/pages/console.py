@@ -5,18 +5,23 @@ The page calls the same API as any program, with a token signed by the user's ke
 """
 
 import json
+from collections.abc import Mapping
 from typing import Annotated
 
 from fastapi import APIRouter, Path, Request
 from fastapi.responses import RedirectResponse, Response
 
+from comity._api.documents.formats.codes import CodeTables
 from comity._api.gateway.routes.common import GatewayDep, problems
+from comity._api.gateway.routes.pages.bundler import bundle_scripts, bundle_styles
 from comity._api.gateway.routes.pages.static import (
     FILE_OF_PAGE,
     SPELLINGS_FILE,
     page_response,
     pages_of,
     spellings_module,
+    under,
+    versioned_page,
 )
 from comity._api.protocol.problems import Problem
 
@@ -32,6 +37,7 @@ HEADERS = {
     "Cache-Control": "no-cache",
 }
 _COUNTRY_NAMES = "country-names.js"
+_SCRIPT, _STYLES = "console/main.js", "console/style.css"
 
 router = APIRouter(tags=["console"])
 
@@ -66,9 +72,21 @@ async def get_console(
         raise Problem("not_found")
     tile_origin = gateway.config.map.tile_origin
     policy = CONTENT_SECURITY_POLICY.replace("img-src 'self'", f"img-src 'self' {tile_origin}".rstrip())
-    pages = pages_of("console")
-    if name == _COUNTRY_NAMES and gateway.config.country_names:
-        pages = {name: f"export const COUNTRY_NAMES = {json.dumps(gateway.config.country_names)};\n".encode()}
-    if name == SPELLINGS_FILE:
-        pages = {name: spellings_module(gateway.code_tables)}
-    return page_response(request, pages, name, {**HEADERS, "Content-Security-Policy": policy})
+    settings, state = (gateway.config.country_names, gateway.code_tables), request.app.state
+    if getattr(state, "console_settings", None) != settings:
+        state.console_files, state.console_settings = served_files(*settings), settings
+    return await page_response(request, state.console_files, name, {**HEADERS, "Content-Security-Policy": policy})
+
+
+def served_files(country_names: Mapping[str, Mapping[str, str]], tables: CodeTables) -> dict[str, bytes]:
+    """Return the console's files by address. One script has every screen, so none needs the link once one is shown."""
+    own = pages_of("console") | {SPELLINGS_FILE: spellings_module(tables)}
+    own[_COUNTRY_NAMES] = f"export const COUNTRY_NAMES = {json.dumps(country_names)};\n".encode()
+    files = under("console", own) | under("verify", pages_of("verify"))
+    scripts = bundle_scripts(files, _SCRIPT, lambda name: not name.startswith(("verify/", "console/vendor/")))
+    page = versioned_page(files | scripts | {_STYLES: bundle_styles(files, _STYLES)}, "console", "main.js")
+    for address in page:
+        if (name := address.partition("/console/")[2]).endswith(".js"):
+            # Imported by its plain address, a module is the page's own instance.
+            own[name] = f'export * from "./{"../" * name.count("/")}{address}";\n'.encode()
+    return own | page

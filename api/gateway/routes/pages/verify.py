@@ -4,13 +4,21 @@ The page is plain JavaScript with WebCrypto, so that anyone can read what runs. 
 keys and signatures, read QR codes, and take the attachments out of a PDF.
 """
 
+from functools import cache
 from typing import Annotated
 
 from fastapi import APIRouter, Path, Request
 from fastapi.responses import RedirectResponse, Response
 
 from comity._api.gateway.routes.common import problems
-from comity._api.gateway.routes.pages.static import FILE_OF_PAGE, MEDIA_TYPES, page_response, pages_of
+from comity._api.gateway.routes.pages.static import (
+    FILE_OF_PAGE,
+    MEDIA_TYPES,
+    page_response,
+    pages_of,
+    under,
+    versioned_page,
+)
 
 __all__ = ["MEDIA_TYPES", "headers_of", "pages", "router"]
 
@@ -37,9 +45,15 @@ def pages() -> dict[str, bytes]:
     return pages_of("verify")
 
 
+@cache
+def served_files() -> dict[str, bytes]:
+    """Return the files by address. Each is served as it is written, so that a reader can compare it with a release."""
+    return pages() | versioned_page(under("verify", pages()), "verify", "page.js")
+
+
 def headers_of(name: str) -> dict[str, str]:
     """Return the headers with which a file of the page is served."""
-    return HEADERS | ({"Content-Security-Policy": SCANNER_POLICY} if name == SCANNER_FILE else {})
+    return HEADERS | ({"Content-Security-Policy": SCANNER_POLICY} if name.endswith(SCANNER_FILE) else {})
 
 
 @router.get("/verify", include_in_schema=False)
@@ -60,4 +74,4 @@ async def get_verify() -> Response:
 async def get_verify_page(
     request: Request, name: Annotated[str, Path(description="Name of the file.", examples=["index.html"])]
 ) -> Response:
-    return page_response(request, pages(), name, headers_of(name))
+    return await page_response(request, served_files(), name, headers_of(name))

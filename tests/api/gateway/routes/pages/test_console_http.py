@@ -11,7 +11,8 @@ from comity._api.documents.formats.codes import CodeTables
 from comity._api.gateway import enrolments
 from comity._api.gateway.enrolments import EnrolmentQueue
 from comity._api.gateway.models.records import EnrolmentRequests
-from comity._api.gateway.routes.pages.static import pages_of
+from comity._api.gateway.routes.pages.console import served_files
+from comity._api.gateway.routes.pages.static import pages_of, under
 from comity._api.protocol.problems import Problem, type_of
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.support.gateway.people import enrol, participant
@@ -23,19 +24,56 @@ TYPES = re.compile(r"/\*\*.*?\*/", re.DOTALL)  # only the type checker reads wha
 PERSON = "kz-kgd/officer-17"
 
 
-async def test_the_page_and_all_that_it_refers_to_is_served(running: ServedGateway) -> None:
-    seen, waiting = set(), ["/console/index.html"]
-    while waiting:
-        path = waiting.pop()
-        if path in seen:
-            continue
-        seen.add(path)
-        answer = await running.http.get(path)
-        assert answer.status_code == 200, path
-        if not path.endswith(("woff2", "leaflet.css")):  # the map uses none of Leaflet's images
-            waiting += [urljoin(path, each) for each in REFERENCE.findall(TYPES.sub("", answer.text))]
-    served = {f"/console/{name}" for name in pages_of("console")}
-    assert served - seen == {"/console/vendor/LICENSES.txt"}, "a file that nothing refers to"
+async def script_of(running: ServedGateway) -> str:
+    """Return the address of the script that the page names now."""
+    return "/console/" + re.findall(r'type="module" src="([^"]+)"', (await running.http.get("/console/")).text)[0]
+
+
+def test_the_page_refers_to_every_file() -> None:
+    files, names = (
+        under("/console", pages_of("console")) | under("/verify", pages_of("verify")),
+        ["/console/index.html"],
+    )
+    for name in names:
+        if not name.endswith(("woff2", "leaflet.css")):  # the map uses none of Leaflet's images
+            found = REFERENCE.findall(TYPES.sub("", files[name].decode()))
+            names += {urljoin(name, each) for each in found}.difference(names)
+    assert set(under("/console", pages_of("console"))).difference(names) == {"/console/vendor/LICENSES.txt"}
+
+
+async def test_a_browser_keeps_all_but_the_page_and_gets_few_compressed_files(running: ServedGateway) -> None:
+    page = await running.http.get("/console/")
+    answers = [await running.http.get(f"/console/{name}") for name in REFERENCE.findall(page.text)]
+
+    assert page.headers["cache-control"] == "no-cache"
+    assert {each.headers["cache-control"] for each in answers} == {"public, max-age=31536000, immutable"}
+    assert {each.headers["content-encoding"] for each in answers} == {"gzip"}
+    assert 10 < len(answers) < 60
+
+
+async def test_a_client_that_cannot_decompress_gets_plain_files_under_another_tag(running: ServedGateway) -> None:
+    script = await script_of(running)
+    packed, plain = await running.http.get(script), await running.http.get(script, headers={"accept-encoding": ""})
+
+    assert "content-encoding" not in plain.headers
+    assert plain.content == packed.content
+    assert plain.headers["etag"] != packed.headers["etag"]
+    assert plain.headers["vary"] == "Accept-Encoding"
+
+
+@pytest.mark.parametrize(("folder", "name"), [("console", "core/html.js"), ("verify", "cbor.js")])
+def test_a_change_of_one_file_moves_all_files(monkeypatch: pytest.MonkeyPatch, folder: str, name: str) -> None:
+    before = served_files({}, CodeTables())
+    monkeypatch.setitem(pages_of(folder), name, pages_of(folder)[name] + b"void 0;\n")
+    after = served_files({}, CodeTables())
+
+    assert [each for each in before if each.startswith("v-") and each in after] == []
+
+
+async def test_a_file_of_another_release_is_refused_and_the_refusal_is_not_kept(running: ServedGateway) -> None:
+    answer = await running.http.get("/console/v-0123456789abcdef/console/main.js")
+    assert answer.status_code == 404
+    assert "immutable" not in answer.headers.get("cache-control", "")
 
 
 async def test_the_page_may_call_only_its_own_gateway_and_cannot_inject_markup(running: ServedGateway) -> None:
@@ -57,17 +95,17 @@ async def test_the_root_path_redirects_a_browser_to_the_console(running: ServedG
 
 
 async def test_the_console_gets_the_authoritys_own_names_of_countries(running: ServedGateway) -> None:
-    assert "COUNTRY_NAMES = {};" in (await running.http.get("/console/country-names.js")).text
+    assert "COUNTRY_NAMES = {};" in (await running.http.get(await script_of(running))).text
     names = {"zh": {"HK": '中国香港"; alert(1)'}}
     running.gateway.config = replace(running.gateway.config, country_names=names)
-    script = (await running.http.get("/console/country-names.js")).text
-    assert json.loads(script.removeprefix("export const COUNTRY_NAMES =").rstrip(";\n")) == names
+    script = (await running.http.get(await script_of(running))).text
+    assert json.loads(re.findall(r"const COUNTRY_NAMES = (.*);", script)[0]) == names
 
 
 async def test_the_console_gets_the_operators_own_spellings(running: ServedGateway, tmp_path) -> None:
     (tmp_path / "sheet-units.csv").write_text("code,standard\nbbl,BLL\n")
     running.gateway.code_tables = CodeTables(tmp_path)
-    assert '"units": {"bbl": "BLL"}' in (await running.http.get("/console/spellings.js")).text
+    assert '"units": {"bbl": "BLL"}' in (await running.http.get(await script_of(running))).text
 
 
 async def test_an_operator_can_disable_the_console(running: ServedGateway) -> None:

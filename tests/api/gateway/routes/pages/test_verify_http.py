@@ -1,8 +1,9 @@
 """The verification page is served completely, is public, and may load only its own files."""
 
 import re
+from urllib.parse import urljoin
 
-from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, pages
+from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, pages, served_files
 from comity._api.protocol.problems import type_of
 from tests.support.harnesses.served_gateway import ServedGateway
 from tests.tools.docgen.verify_tables import tables_js
@@ -17,11 +18,13 @@ async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(runnin
         seen.add(name)
         answer = await running.http.get(f"/verify/{name}")
         assert (answer.status_code, answer.headers["content-type"]) == (200, MEDIA_TYPES[name.rpartition(".")[2]])
+        assert ("immutable" in answer.headers["cache-control"]) == (name != "index.html")
         waiting += re.findall(r'(?:src|<link [^>]*href)="([^"]+)"', answer.text) if name.endswith("html") else []
-        waiting += re.findall(r'(?:from |new URL\()"\./([^"]+)"', answer.text)
-    assert seen | {"vendor/LICENSES.txt"} == set(pages()), "a file that nothing refers to, or one that is missing"
+        waiting += [urljoin(name, each) for each in re.findall(r'(?:from |new URL\()"\./([^"]+)"', answer.text)]
+    names = {name.rpartition("/verify/")[2] for name in seen}
+    assert names | {"vendor/LICENSES.txt"} == set(pages()), "a file that nothing refers to, or one that is missing"
     root = await running.http.get("/verify/")
-    assert root.content == pages()["index.html"]
+    assert root.content == (await running.http.get("/verify/index.html")).content
     moved = await running.http.get("/verify")
     assert (moved.status_code, moved.headers["location"]) == (308, "verify/")
 
@@ -45,10 +48,10 @@ async def test_the_page_may_load_only_its_own_files(running: ServedGateway) -> N
 
 async def test_only_the_reader_of_codes_may_run_webassembly_and_it_may_connect_nowhere(running: ServedGateway) -> None:
     policies = {
-        name: (await running.http.get(f"/verify/{name}")).headers["content-security-policy"] for name in pages()
+        name: (await running.http.get(f"/verify/{name}")).headers["content-security-policy"] for name in served_files()
     }
 
-    assert [name for name, policy in policies.items() if "unsafe" in policy] == ["scanner_worker.js"]
+    assert [name.split("/")[-1] for name, policy in policies.items() if "unsafe" in policy] == ["scanner_worker.js"] * 2
     assert policies["scanner_worker.js"] == "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'"
 
 
