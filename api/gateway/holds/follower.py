@@ -34,9 +34,10 @@ If a gateway's storage returns to an older state, as after a database's failover
 that point, and the signed holds return. Unsigned holds and lifts of that time are lost, but lanes that have a hold keep
 it.
 
-With empty storage, or after a restore, the gateway restores the signed holds that still stop a trip, and those of the
-last seven days. It goes no further back, because old alarms would hold today's trips. It also holds each trip under way
-that this side has recalled, unless the result is satisfactory. The ledger does not say whether the recall had held it.
+With empty storage, or after a restore, the gateway restores the signed holds of the last seven days. It restores older
+ones, of alarms too, if their trip is under way or has ended in those days. It goes no further back, because old alarms
+would hold today's trips. It also holds each trip under way that this side has recalled, unless the result is
+satisfactory. The ledger does not say whether the recall had held it.
 
 The ledger does not show every lift, so a restored hold may be one that was lifted before. The gateway is sure of a lift
 in two cases, and then does not restore the hold: `resume` or `undo` has ended it, or its truck has passed a barrier
@@ -90,7 +91,7 @@ from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.payloads.events import MAX_RULED_MOVEMENTS
 from comity._contracts.escort.record import DISPUTED, HELD, Movement, decode_movement, movement_key
-from comity._contracts.escort.timeline import CLOSED, CONFIRMED, ENDED, PHASE_OF
+from comity._contracts.escort.timeline import CLOSED, CONFIRMED, ENDED, PHASE_OF, Finding
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.machine import CARRIER, ESEAL, TERMINAL, TRUCK
 from comity._contracts.kernel.note_roles import lifter_in
@@ -146,6 +147,22 @@ def _has_unheld_load(index: HoldIndex, trip: Movement) -> bool:
     """Return whether a trip has used a held name, and a part of its load has no hold."""
     holds = index.naming(names_since(trip, 0))
     return any(not index.naming([name]) for hold in holds for name in names_to_spread(hold, trip))
+
+
+def _stops_in_force(trip: Movement) -> list[bytes]:
+    """Return the statements of the holds since the trip last went on, and of resumptions that ended only one side's."""
+    steps = (step for step in reversed(timeline_of(trip).steps) if not step.void)
+    other_incidents = {each.statement for each in trip.incidents if each.code != CUSTOMS_HOLD}
+    return [
+        step.statement
+        for step in takewhile(lambda each: each.what not in ("resumed", "ruled"), steps)
+        if step.what in ("held", "own_hold_lifted") and step.statement and step.statement not in other_incidents
+    ]
+
+
+def _has_ended(statement: Statement, trip: Movement) -> bool:
+    steps = timeline_of(trip).steps
+    return any(step.statement == statement.id and PHASE_OF.get(step.state) in (ENDED, CLOSED) for step in steps)
 
 
 def _is_storage_error(error: Exception) -> bool:
@@ -266,7 +283,13 @@ class LedgerHolds:
 
     async def _read_page(self, position: LogPosition, log_size: int) -> LogPosition:
         reply = await self._pool.committed_entries(position.size, PAGE_MAX_ENTRIES, log_size)
-        await self._apply([*_statements_on_trips(reply.entries)], position.restored_until)
+        entries = [*_statements_on_trips(reply.entries)]
+        restored = [entry.statement for entry in entries if entry.index < position.restored_until]
+        for trip in (await self._trips(mrn for each in restored for mrn in _mrns_in(each))).values():
+            with self._unreadable.skipping(movement_key(trip.plan.mrn)):
+                if any(_has_ended(each, trip) for each in restored):
+                    await self._restore([*_stops_in_force(trip), *self._alarm_history(trip)], position.restored_until)
+        await self._apply(entries, position.restored_until)
         return position._replace(size=reply.next)
 
     async def _begin_restoring(self) -> LogPosition:
@@ -274,10 +297,12 @@ class LedgerHolds:
         end = (await self._pool.committed_entries(_END_OF_LOG, 1)).next
         async for trip in self._listed_trips(MOVEMENTS, state=(HELD, DISPUTED)):
             with self._unreadable.skipping(movement_key(trip.plan.mrn)):
-                await self._apply(await self._stops_in_force(trip), end)
+                await self._restore(_stops_in_force(trip), end)
         async for trip in self._listed_trips(MOVEMENTS, state=UNDER_WAY):
             with self._unreadable.skipping(movement_key(trip.plan.mrn)):
                 await self._hold_for_recalls(trip)
+                if is_under_way(trip):
+                    await self._restore(self._alarm_history(trip), end)
         return LogPosition(await self._first_entry_since(self._access.now_s - READ_BACK_S, end), end)
 
     async def _listed_trips(self, name: str, **facets: Any) -> AsyncIterator[Movement]:
@@ -329,19 +354,26 @@ class LedgerHolds:
             raise gap
         return first
 
-    async def _stops_in_force(self, trip: Movement) -> list[FeedEntry]:
-        """Return the holds since the trip last went on, and the resumptions that ended only one side's."""
-        steps = (step for step in reversed(timeline_of(trip).steps) if not step.void)
-        other_incidents = {each.statement for each in trip.incidents if each.code != CUSTOMS_HOLD}
+    def _alarm_history(self, trip: Movement) -> list[bytes]:
+        """Return the statements that have confirmed this side's alarms on a trip, and the notes of their lifts."""
+        confirmed = (each for each in self._own_alarms(trip) if each.verdict == CONFIRMED)
+        answers = [each.answer_statement for each in confirmed if each.answer_statement]
+        lifts = [note.statement for note in timeline_of(trip).notes if lifter_in(note._asdict())]
+        return [*answers, *lifts] if answers else []
+
+    def _own_alarms(self, trip: Movement) -> list[Finding]:
+        findings = timeline_of(trip).findings
+        return [each for each in findings if each.authority == self._authority and alarm_source(each.kind, each.seen)]
+
+    async def _restore(self, statement_ids: Iterable[bytes], restored_until: int) -> None:
+        """Apply old statements again, in the order of the log. Raises Problem until a validator has them."""
         entries = []
-        for step in takewhile(lambda each: each.what not in ("resumed", "ruled"), steps):
-            if step.what in ("held", "own_hold_lifted") and step.statement and step.statement not in other_incidents:
-                found = await self._pool.statement(step.statement)
-                if not found.found:
-                    raise Problem("validators_unreachable", f"{OLD_ENTRIES_MISSING}the statement of a hold")
-                statement = parse_statement(found.statement)
-                entries.append(FeedEntry(found.index, found.height, found.block_time_ms, statement))
-        return entries[::-1]
+        for statement_id in set(statement_ids):
+            found = await self._pool.statement(statement_id)
+            if not found.found:
+                raise Problem("validators_unreachable", f"{OLD_ENTRIES_MISSING}the statement of a hold")
+            entries.append(FeedEntry(found.index, found.height, found.block_time_ms, parse_statement(found.statement)))
+        await self._apply(sorted(entries, key=lambda entry: entry.index), restored_until)
 
     async def _trips(self, mrns: Iterable[str], min_size: int = 0) -> dict[str, Movement]:
         stored = await self._pool.records(sorted({movement_key(mrn) for mrn in mrns}), min_size=min_size)
@@ -418,10 +450,7 @@ class LedgerHolds:
             return
         named = statement.payload.get("findings") if statement.kind == "escort.answer" else None
         findings = [
-            finding
-            for finding in timeline_of(trip).findings
-            if finding.authority == self._authority and alarm_source(finding.kind, finding.seen)
-            if not isinstance(named, list | tuple) or finding.number in named
+            each for each in self._own_alarms(trip) if not isinstance(named, list | tuple) or each.number in named
         ]
         still_open = [finding for finding in findings if not finding.verdict]
         if recorded_ms is None:
@@ -431,9 +460,7 @@ class LedgerHolds:
             is_released = is_own and not (await self._pool.statement(statement.id)).found
         else:
             is_released = any(finding.answer_statement == statement.id for finding in findings)
-            phases = {PHASE_OF.get(step.state) for step in timeline_of(trip).steps if step.statement == statement.id}
-            has_ended_trip = not phases.isdisjoint((ENDED, CLOSED))
-            is_released |= has_ended_trip and any(finding.recorded_ms <= recorded_ms for finding in still_open)
+            is_released |= _has_ended(statement, trip) and any(each.recorded_ms <= recorded_ms for each in still_open)
         first_id = alarm_hold_id(statement.id_hex, trip.plan.mrn)
         if is_released and not await read_for_lanes(self._holds.rely_on, first_id):
             names = names_since(trip, recorded_ms or _END_OF_LOG)

@@ -231,15 +231,50 @@ def test_restored_holds_are_a_condition_until_an_officer_has_reviewed_them(post)
     assert held_names(post) == {mrn, PLATE, TRAILER}
 
 
-def test_a_hold_of_over_seven_days_returns_only_if_it_still_stops_its_trip(post):
-    confirmed_alarm(post.border)
-    standing = trip(post.border, "started", vehicle=BEHIND, trailer=None)
-    post.border.do("incident", KZ, standing, HOLD)
+def officers_hold(border):
+    mrn = trip(border, "at_border")
+    border.do("incident", KZ, mrn, HOLD)
+    return mrn
+
+
+@pytest.mark.parametrize("hold", [confirmed_alarm, officers_hold])
+def test_a_hold_of_over_seven_days_returns_while_its_trip_is_under_way(post, hold):
+    mrn = hold(post.border)
     post.border.wait(follower.READ_BACK_S + 1)
 
     post.replace_storage([])
 
-    assert held_names(post) == {standing, BEHIND}
+    assert held_names(post) == {mrn, PLATE, TRAILER}
+    assert problem(post.request_pass(mrn, CARRIER)) == (409, "may_not_pass")
+    assert conditions(post) == ["holds_restored"]
+
+
+@pytest.mark.parametrize("hold", [confirmed_alarm, officers_hold])
+@pytest.mark.parametrize(
+    ("since_end_s", "status"), [(follower.READ_BACK_S - 600, 409), (follower.READ_BACK_S + 1, 200)]
+)
+def test_the_seven_days_count_from_the_end_of_the_held_trip(post, hold, since_end_s, status):
+    mrn = hold(post.border)
+    post.border.wait(follower.READ_BACK_S + 1)
+    post.border.do("incident", KZ, mrn, {"code": "accident"})
+    post.border.do("end", KZ, mrn, {"result": "aborted", **WHY})
+    post.border.wait(since_end_s)
+    with_its_trailer = trip(post.border, "started", vehicle=BEHIND)
+
+    post.replace_storage([])
+
+    assert post.request_pass(with_its_trailer, CARRIER).status_code == status
+
+
+def test_an_old_alarm_does_not_return_if_it_was_dismissed(post):
+    mrn = trip(post.border, "at_border")
+    post.border.do("read", GATE, mrn, {"found": ["alarm of portal"]})
+    post.border.answer(KZ, mrn, "misread")
+    post.border.wait(follower.READ_BACK_S + 1)
+
+    post.replace_storage([])
+
+    assert held_names(post) == set()
 
 
 def test_an_old_hold_of_the_importing_side_returns_too():
@@ -286,12 +321,14 @@ def test_restoring_waits_for_the_statement_of_an_old_hold(post):
     assert held_names(post) == {mrn, PLATE, TRAILER}
 
 
+@pytest.mark.parametrize("age_s", [0, follower.READ_BACK_S + 1])
 @pytest.mark.parametrize(("lifter", "is_ended"), [(KZ, True), (GATE, False)])
-def test_the_note_of_an_officers_lift_ends_a_restored_hold_and_that_of_a_lanes_does_not(post, lifter, is_ended):
+def test_the_note_of_an_officers_lift_ends_a_restored_hold_and_that_of_a_lanes_does_not(post, lifter, is_ended, age_s):
     mrn = confirmed_alarm(post.border)
     post.border.do("note", KZ, mrn, lifting_note(lifter))
     post.border.wait(1)
     post.border.offer_and_accept(mrn)
+    post.border.wait(age_s)
 
     post.replace_storage([])
 
