@@ -79,6 +79,8 @@ class Report:
     may_be_stored: bool = False
     # True if the broker has retained it, so that it may be from before the truck's last order.
     is_retained: bool = False
+    # If it has waited at the broker and has no time of its own: the earliest time at which it can have been sent.
+    earliest_ms: int | None = None
 
     def encode(self) -> str:
         """Encode the report as JSON, for storage until its movement is known."""

@@ -14,6 +14,33 @@ _GPS_EPOCH_MS: Final = 315_964_800_000
 _GPS_ERA_MS: Final = 1024 * 7 * _DAY_MS
 # A clock that is further ahead than this cannot say when a stored message was sent.
 _CLOCK_LEAD_MS: Final = 60_000
+# A live message can overtake queued ones, but not by this much.
+_OVERTAKING_MS: Final = 60_000
+
+
+class DeliveryWatermark:
+    """Knows a time before which everything that was published has been delivered."""
+
+    def __init__(self, delivered_ms: int) -> None:
+        self.delivered_ms = delivered_ms
+        self._live_ms = 0  # a live message that no delayed one has followed
+
+    def advance(self, message: Message) -> bool:
+        """Take note of a message, and return whether `delivered_ms` has advanced."""
+        if not message.is_live:
+            self._live_ms = 0
+        elif not self._live_ms:
+            self._live_ms = message.come_ms
+        elif message.come_ms - self._live_ms >= _OVERTAKING_MS:
+            self.delivered_ms, self._live_ms = self._live_ms, message.come_ms
+            return True
+        return False
+
+    def bounded(self, report: Report, message: Message) -> Report:
+        """Give its earliest time to a report that has waited at the broker, and whose own time says nothing."""
+        has_waited = not (message.is_live or message.retained)
+        is_undated = report.by_broker or lacks_own_time(report, message)
+        return replace(report, earliest_ms=self.delivered_ms) if has_waited and is_undated else report
 
 
 def without_rollover(report: Report, come_ms: int) -> Report:

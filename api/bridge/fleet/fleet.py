@@ -32,6 +32,7 @@ from comity._api.bridge.fleet.truck import (
     Journey,
     TruckState,
     assign,
+    has_uncertain_trip,
     named_by_gateway,
     named_by_truck,
     process_report,
@@ -113,6 +114,9 @@ class Fleet:
         for name in (SEALS, MESSAGES, TRACCAR):
             self._trucks |= {(name, device): truck for truck in trucks for device in truck.seals}
         self._states = inbox.remembered()
+        self._watermark = dating.DeliveryWatermark(
+            max((each.delivered_ms for each in self._states.values()), default=0)
+        )
         self._lock = threading.Lock()
         self._by_name = {truck.participant: truck for truck in trucks}
         self._held = Counter(inbox.held())
@@ -250,6 +254,8 @@ class Fleet:
             return taken
         who = truck.participant
         state = changed.get(who) or self._states.get(who) or TruckState()
+        if self._watermark.advance(message):
+            changed[who] = state = replace(state, delivered_ms=self._watermark.delivered_ms)
         for alarm in (f"{word!r} of {each.device}" for each in reports for word in each.unknown_alarms):
             self._on_unknown_alarm(who, alarm)
             unusable.append(("unknown alarms", f"{who}: unknown alarm {alarm}: give it a code under `alarms`"))
@@ -259,7 +265,7 @@ class Fleet:
             return taken
         if any(dating.has_wrong_clock(each, message) for each in reports):
             self._on_unknown_alarm(who, f"'wrong clock' of {reports[0].device}, whose positions are left out")
-        reports = tuple(dating.without_stale_place(each, message) for each in reports)
+        reports = tuple(self._watermark.bounded(dating.without_stale_place(each, message), message) for each in reports)
         if state.events or len(taken) > 1:
             state, is_repetition = _track_event(state, f"{source.name} {reports[0].device}", digest, reports, message)
             if is_repetition:
@@ -283,9 +289,12 @@ class Fleet:
                 dated.append(replace(report, is_retained=not report.by_broker))
                 continue
             unusable.append(("retained", f"{truck}: a retained message is not signed: it has no usable time"))
-            for incident in (*report.incidents, *(report.lasting or ())):
-                self._on_unknown_alarm(truck, f"{incident.code} of {report.device}, retained without a usable time")
+            self._show_alarms(truck, report, "retained")
         return tuple(dated)
+
+    def _show_alarms(self, truck: str, report: Report, delivery: str) -> None:
+        for incident in (*report.incidents, *(report.lasting or ())):
+            self._on_unknown_alarm(truck, f"{incident.code} of {report.device}, {delivery} without a usable time")
 
     def _sender(
         self, source: MessageSource, topic: str, reports: tuple[Report, ...]
@@ -331,6 +340,10 @@ class Fleet:
             text = f"{who}: {incident.why}: kept until the gateway says which movement it is on" if incident else ""
             unusable.append((HELD, text))
             return ProcessedMessage(digest, who, report, come_ms, held=True)
+        if (report.incidents or report.lasting) and has_uncertain_trip(before, report, come_ms):
+            self._show_alarms(who, report, "queued")
+            unusable.append(("without a movement", f"{who}: a queued alarm is not signed: its trip is uncertain"))
+            report = replace(report, incidents=(), lasting=None)
         outcome = process_report(self._rules, before, report, come_ms, truck.seals)
         changed[who] = outcome.remembered
         over = before.over and before.over in (outcome.remembered.movement, before.assigned)

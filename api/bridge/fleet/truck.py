@@ -29,8 +29,11 @@ reports into statements, and signs each with its truck's key:
 - If a device reports a time that is unreadable, in the future or over 30 days old, the bridge uses the time at which
   the message reached it. For an incident, it mentions that in the `note`, unless the time was in the future.
 - **A position without a usable time is signed only if it comes live.** It is left out if the device buffered it, the
-  broker queued or repeated it, or Traccar sent it. An alarm in the same message is still signed, and officers are told
-  of the wrong clock.
+  broker queued or repeated it, or Traccar sent it. An alarm in the same message still counts, and officers are told of
+  the wrong clock.
+- **An alarm without a usable time that has waited at the broker is signed only if its trip is certain.** Either the
+  truck names the trip, or one trip covers the whole time since the bridge last got live messages. Otherwise the alarm
+  stays in the officers' queue for a day.
 - **A retained message without a usable time signs nothing**, because it may be from an earlier trip. Its alarm stays in
   the officers' queue for a day. The exception is MQTT's last will, which is signed because the truck is still
   disconnected.
@@ -118,6 +121,8 @@ class TruckState:
     # The order in which a border node was last seen ahead, and that node's sequence number.
     border_order: str = ""
     border_visit: int = 0
+    # The fleet's `DeliveryWatermark`, when a message of this truck last advanced it.
+    delivered_ms: int = 0
 
     def encode(self) -> str:
         return json.dumps({name: getattr(self, name) for name in self.__slots__})
@@ -178,6 +183,17 @@ def named_by_gateway(before: TruckState, seen_ms: int) -> str:
             return journey.movement
     is_on_it = before.assigned != before.over and seen_ms >= before.assigned_ms - CLOCK_LAG_MS
     return before.assigned if is_on_it else ""
+
+
+def has_uncertain_trip(before: TruckState, report: Report, come_ms: int) -> bool:
+    """Return whether a report may have been sent during another trip than that of its arrival, or during none."""
+    if report.earliest_ms is None or named_by_truck(before, report):
+        return False
+    current = (
+        [Journey(before.assigned, before.assigned_ms, come_ms)] if before.assigned not in ("", before.over) else []
+    )
+    journeys = (*before.earlier, *current)
+    return not any(each.since_ms <= report.earliest_ms and come_ms <= each.until_ms for each in journeys)
 
 
 def waits_for_gateway(before: TruckState, report: Report, come_ms: int) -> bool:

@@ -38,6 +38,10 @@ class Bridge:
 
     def __init__(self):
         self.results, self.unsigned_alarms, self.inbox = [], [], Inbox(None)
+        self.restart()
+        self.assign(START_MS)
+
+    def restart(self):
         self.fleet = Fleet(
             [TruckConfig(TRUCK, {source.name: "1" for source in SOURCES} | {"vda5050": "maker/1"})],
             SOURCES,
@@ -47,7 +51,11 @@ class Bridge:
             lambda _, result: self.results.append(result),
             lambda _, alarm: self.unsigned_alarms.append(alarm),
         )
-        self.assign(START_MS)
+
+    def listen_from(self, since_ms):
+        """Receive live messages for some minutes."""
+        for come_ms in range(since_ms, since_ms + 5 * MINUTE_MS, MINUTE_MS):
+            self.fleet.take([Message("own/1", json.dumps({"device": "1", "time": come_ms}).encode(), come_ms)])
 
     def assign(self, now_ms):
         earlier = Journey(EARLIER, now_ms - 3 * DAY_MS, now_ms - 2 * DAY_MS)
@@ -107,10 +115,33 @@ def test_a_retained_alarm_belongs_to_the_trip_of_its_own_time(bridge):
 
 @pytest.mark.parametrize("delivery", ["queued", "redelivered"])
 def test_a_delayed_report_without_a_time_keeps_its_alarm_and_loses_its_place(bridge, delivery):
+    bridge.listen_from(START_MS - DAY_MS // 2)
+    bridge.restart()
+    bridge.assign(START_MS)
+
     bridge.take("own/1", ALARM_AT_PLACE, **{delivery: True})
+
     assert bridge.fix_times == []
     assert bridge.incidents == [(CURRENT, {"code": "07", "note": DATED_BY_ARRIVAL})]
     assert bridge.unsigned_alarms == []
+
+
+@pytest.mark.parametrize("is_overtaken", [False, True])
+@pytest.mark.parametrize("away_ms", [5 * DAY_MS // 2, DAY_MS + 10 * MINUTE_MS], ids=["earlier trip", "no trip"])
+def test_a_queued_alarm_goes_to_officers_if_the_trip_began_while_the_bridge_was_away(bridge, away_ms, is_overtaken):
+    bridge.listen_from(START_MS - away_ms)
+    if is_overtaken:
+        bridge.take("own/1", {"device": "1", "time": START_MS})
+
+    bridge.take("own/1", {"device": "1", "alarms": ["door"]}, queued=True)
+
+    assert bridge.incidents == []
+    assert bridge.unsigned_alarms == ["07 of 1, queued without a usable time"]
+
+
+def test_a_queued_alarm_that_names_its_trip_is_signed_however_long_it_has_waited(bridge):
+    bridge.take("own/1", {"device": "1", "movement": EARLIER, "alarms": ["door"]}, queued=True)
+    assert bridge.incidents == [(EARLIER, {"code": "07", "note": DATED_BY_ARRIVAL})]
 
 
 @pytest.mark.parametrize(("after_ms", "count"), [(-DAY_MS // 2, 1), (1000, 1), (DAY_MS // 3, 0)])
