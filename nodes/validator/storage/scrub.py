@@ -17,8 +17,8 @@ checks on a stopped validator.
 ## Damaged disks
 
 Every stored record has a checksum, and a background *scrub* reads them all again. A validator that finds damage exits
-with status 4. Until the next scrub, a damaged index can make it take a stored record for absent, and answer a question
-wrongly. Nothing wrong becomes final, because the other side would not sign it.
+with status 4. It takes a record for absent only if it can read the two neighbours, so it finds a damaged index too.
+Rare damage escapes that check until the next scrub. Nothing wrong becomes final, because the other side would not sign.
 
 [A repair](docs/guides/repair.md#check-and-repair-a-disk) moves the ledger to `data/ledger.damaged-1`, and the validator
 rebuilds it from its Raft log or a snapshot. So that the validator cannot contradict itself, it cosigns nothing until

@@ -126,8 +126,8 @@ def flip_bit(path, offset):
 def test_an_index_that_hides_stored_keys_is_damage(store, open_table):
     flip_bit(open_table, open_table.read_bytes().rindex(b"key 01") + len(b"key 0"))
 
-    with closing(store.view()) as view:
-        assert any(view.get(b"key %05d" % number) is None for number in range(2000))
+    with closing(store.view()) as view, pytest.raises(UnknownDurableState, match="index is damaged"):
+        all(view.get(b"key %05d" % number) for number in range(2000))
     with pytest.raises(UnknownDurableState, match=f"{open_table.name} is damaged: its index"):
         list(store.read_tables())
 
