@@ -20,6 +20,7 @@ from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.cli.stores import claim_store
+from comity._nodes.cli.umask import restrict_umask
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -262,6 +263,7 @@ def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None
     from comity._api.bridge.fleet_runner import dry_run_fleet, run_fleet
     from comity._nodes.config.bridge import load_fleet_config
 
+    restrict_umask()
     config = _load_config(load_fleet_config, file)
     if not dry_run:
         claim_store(file, config.data)
@@ -290,6 +292,7 @@ def lane(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
     from comity._api.bridge.lane_runner import run_lane
     from comity._nodes.config.lane import load_lane_config, load_lane_to_run
 
+    restrict_umask()
     config = _load_config(load_lane_config if dry_run else load_lane_to_run, file)
     if not dry_run:
         claim_store(file, config.data)

@@ -24,6 +24,7 @@ from comity._nodes.cli.existing_path import ExistingPath
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import progress_bar, stop
 from comity._nodes.cli.stores import claim_store
+from comity._nodes.cli.umask import restrict_umask
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -102,6 +103,7 @@ def run(file: Path, once: bool, dry_run: bool, as_json: bool) -> None:
 
     if as_json and not (once or dry_run):
         stop("--json needs --once or --dry-run", EXIT_USAGE)
+    restrict_umask(shares_with_group=True)  # the group of an exchange folder reads the messages
     config = _load_config(file)
     loaded = load_secrets(config)
     with connector_errors(config):

@@ -16,6 +16,7 @@ from comity._ledger.paths import is_dir, is_file
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
 from comity._nodes.cli.servers.move_in import gateway_move_in
+from comity._nodes.cli.umask import restrict_umask
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -230,6 +231,7 @@ def validator_run(path: Path) -> None:
     from comity._api.runtime.logs import silence_grpc
     from comity._ledger.algorithms.eddsa import check_libsodium
 
+    restrict_umask()
     silence_grpc()
     from comity._nodes.config import ConfigError, load_validator_config
     from comity._nodes.validator.run import run_validator
@@ -331,6 +333,7 @@ def gateway_run(path: Path) -> None:
     """Run one gateway until you stop it (SIGTERM, SIGINT, SIGHUP). It logs JSON lines to standard error."""
     from comity._api.runtime.logs import capture_python_logs, configure_logs, silence_grpc
 
+    restrict_umask()
     silence_grpc()
     from comity._api.gateway.files.storage.folder import DirectoryLocked
     from comity._api.gateway.reference_tables import TableError
