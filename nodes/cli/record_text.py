@@ -233,6 +233,10 @@ def key_state(key: View) -> str:
     return "not yet valid" if key["valid_from_ms"] > max(now_ms, key["since_ms"]) else "active"
 
 
+def with_key_states(participant: View) -> View:
+    return {**participant, "keys": [{**key, "state": key_state(key)} for key in participant["keys"]]}
+
+
 def _participant(record: View) -> _Facts:
     yield from ((name, record.get(name)) for name in ("description", "authority", "post"))
     yield "roles", ", ".join(record["roles"])

@@ -40,9 +40,10 @@ _MODES: dict[str, Callable[[_Typed], tuple[str, ...]]] = {
     **dict.fromkeys(_WITH_ARCHIVE, lambda typed: _POLICY if "--archive" in typed else _ONLINE),
     **dict.fromkeys(("status", "envelope keys"), _public),
     **dict.fromkeys(
-        (f"membership {each}" for each in ("check", "policy", "propose", "show")),
+        (f"membership {each}" for each in ("check", "policy", "propose")),
         lambda typed: () if "--changes" in typed else _GATEWAY,
     ),
+    "membership show": lambda typed: _POLICY if "--changes" in typed else (*_GATEWAY, *_POLICY),
     "membership sign": lambda typed: ("--key",) if typed.keys() & {"--changes", "--key"} else _ONLINE,
     "governance show": lambda typed: _public(typed) if "--gateway" in typed else _ONLINE,
     "upgrade plan": lambda typed: () if "--gateway" in typed else _GATEWAY,
@@ -60,6 +61,8 @@ def default_map(ctx: click.Context, path: str, parsed: Mapping[str, Any]) -> dic
     parameters = {each.opts[0]: each for each in ctx.command.params}
     if path == "trust update":
         parameters = {"--policy": parameters["file"], "--gateway": parameters["--from"]}
+    elif path == "membership show":
+        parameters["--policy"] = parameters.pop("--genesis")
     values = {flag: parsed.get(str(each.name)) for flag, each in parameters.items()}
     typed = {flag: value for flag, value in values.items() if isinstance(value, str | list)}
     if NAMED in ctx.meta:

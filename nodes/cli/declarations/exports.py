@@ -21,7 +21,7 @@ from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
-from comity._ledger.paths import is_dir
+from comity._ledger.paths import LOST_AND_FOUND, is_dir, matching
 from comity._nodes.cli.archives.options import partial_option, stating
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
@@ -284,9 +284,13 @@ def _export_archive(
     key: KeyLocation | None,
     as_json: bool,
 ) -> None:
+    from comity._ledger.archive.export import is_archive
     from comity._nodes.archives.mirror import download_archive
     from comity._nodes.archives.states import add_due_state, warn_of_repairs
 
+    others = [each.name for each in matching(directory, "[!.]*") if each.name != LOST_AND_FOUND]
+    if others and not is_archive(directory):
+        stop(f"{directory}: expected an archive or an empty folder, got one with {others[0]}", EXIT_USAGE)
     with open_client(gateway, participant_id, key) as client:
         done, policy = download_archive(client, directory, policy, genesis_path, TERMINAL)
     shown = {

@@ -150,7 +150,8 @@ def _report(plan: erasures.ErasurePlan) -> dict[str, Any]:
 def _show_files(plan: erasures.ErasurePlan) -> None:
     for file in plan.files:
         click.echo(f"{file.state:8} {file.kind or 'unknown':9} {file.sha256}  about {file.about}")
-    click.echo(f"{len(plan.files)} found, {len(plan.to_delete)} to delete")
+    outcome = "kept under a legal hold" if plan.holds else "to delete"
+    click.echo(f"{len(plan.files)} found, {len(plan.to_delete)} {outcome}")
 
 
 def _show_related(plan: erasures.ErasurePlan) -> None:

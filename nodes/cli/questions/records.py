@@ -11,7 +11,7 @@ from comity._contracts.kernel.recall_notes import OPEN_RECALL_CODES
 from comity._nodes.cli.next_commands import read_task
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.questions.verdicts import fetch_verdicts
-from comity._nodes.cli.record_text import View, fact_lines, flattened, state_text
+from comity._nodes.cli.record_text import View, fact_lines, flattened, state_text, with_key_states
 from comity._nodes.cli.session import Session, with_session
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, subject_of
@@ -86,7 +86,7 @@ def show_command(contract: str) -> click.Command:
         subject = subject_of(session.client, contract, subject)
         if session.as_json or not (sys.stdout.isatty() if as_summary is None else as_summary):
             record = record_of(session, contract, subject) | _verdict(session, contract, subject)
-            session.show(record, flattened(record))
+            session.show(record, flattened(with_key_states(record) if contract == "registry" else record))
             for line in hold_warnings(session.client, subject) if contract == "escort" else ():
                 click.echo(f"warning: {line}", err=True)
             return

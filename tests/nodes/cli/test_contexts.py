@@ -89,6 +89,19 @@ def test_the_current_context_supplies_only_what_the_line_needs(line, expected):
     assert connection(line) == expected
 
 
+@pytest.mark.parametrize(("options", "name"), [("", "kz-kgd.trust"), ("--genesis other.cbor", "other.cbor")])
+def test_the_membership_is_checked_against_the_contexts_trust_file_unless_another_is_given(options, name):
+    assert parsed(f"membership show {options}").params["genesis_path"].name == name
+
+
+def test_an_export_leaves_a_folder_with_other_files_alone(tmp_path):
+    (tmp_path / "letters").mkdir()
+    (tmp_path / "letters" / "offer.txt").touch()
+
+    assert "expected an archive or an empty folder, got one with offer.txt" in run("export letters", 2).output
+    assert [each.name for each in (tmp_path / "letters").iterdir()] == ["offer.txt"]
+
+
 def test_every_mode_is_that_of_a_command():
     assert [path for path in _MODES if command_of(path.split()) is None] == []
 

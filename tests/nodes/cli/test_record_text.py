@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._nodes.cli.record_text import fact_lines, fields_text, state_text
+from comity._nodes.cli.record_text import fact_lines, fields_text, flattened, state_text, with_key_states
 from comity._nodes.cli.text import local_time
 
 EARLIER, LATER, FUTURE = 1_600_000_000_000, 1_700_000_000_000, 9_000_000_000_000
@@ -22,6 +22,12 @@ def test_a_key_says_whether_it_is_valid(changes, text):
     key = {"kid": "ab", "state": "active", "since_ms": EARLIER, "valid_from_ms": EARLIER, "valid_until_ms": None}
     (line,) = fact_lines({"contract": "registry", "record": {"roles": [], "keys": [key | changes]}})
     assert f"ab: {text.format(local_time(LATER))};" in line
+
+
+def test_the_lines_of_a_participant_say_that_a_replaced_key_has_expired():
+    key = {"state": "active", "since_ms": EARLIER, "valid_from_ms": EARLIER, "valid_until_ms": LATER}
+    lines = set(flattened(with_key_states({"keys": [key, key | {"valid_until_ms": None}]})))
+    assert {"keys[1].state: expired", "keys[2].state: active"} <= lines
 
 
 def test_a_recognition_does_not_move_the_time_of_release():

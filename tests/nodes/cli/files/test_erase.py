@@ -236,6 +236,7 @@ def test_files_under_a_legal_hold_are_not_erased_until_it_is_lifted(client: Fake
     for form in ("--yes", "--list"):
         refused = run(UCR, form)
         assert (refused.exit_code, "order 12" in refused.output, client.deleted) == (1, True, [])
+    assert "4 found, 3 kept under a legal hold" in run(UCR, "--list").output
     listed = hold("--list")
     assert (listed.exit_code, "order 12" in listed.output, "1 in force" in listed.output) == (0, True, True)
     assert hold(UCR, "--lift", "--reason", "closed", typed="n\n").exit_code == 1
