@@ -106,7 +106,7 @@ class Journals:
 
     def is_paused(self) -> bool:
         with self._database.transaction() as db:
-            return bool(db.execute("SELECT 1 FROM settings WHERE name IN (?, ?, ?)", settings.PAUSES).fetchall())
+            return bool(db.execute(f"SELECT 1 FROM settings {settings.WHERE_PAUSED}").fetchall())
 
 
 def pause(database: Database, *, has_late_holds: bool = False) -> bool:

@@ -17,6 +17,7 @@ DISAGREED_S = "disagreed_s"
 LATE_HOLDS = "late_holds"
 # There is one pause: while any of these is set, no gateway, command or backup removes a file.
 PAUSES = (RESTORED_S, DISAGREED_S, LATE_HOLDS)
+WHERE_PAUSED = f"WHERE name IN {PAUSES}"
 # With a hash: the file has vanished. Set until it is stored again or deleted, or the operator accepts the loss.
 LOST = "lost"
 # With a hash: the kind of a lost or damaged file, and when it was stored. Its older versions expire by these.

@@ -11,7 +11,7 @@ from comity._api.gateway.files.opening_log import LoggedOpening
 from comity._api.gateway.files.signed_rows import ERASURES, SignedRow
 from comity._api.gateway.files.storage.file_format import MAX_STORED_BYTES
 from comity._api.gateway.files.storage.losses import losses_in
-from comity._api.gateway.files.storage.settings import PAUSES
+from comity._api.gateway.files.storage.settings import WHERE_PAUSED
 
 OPENINGS = "openings"
 FIRST_BYTES = range(256)
@@ -40,7 +40,7 @@ class StateTables(ABC):
         """Open the index for writing, which upgrades that of an earlier release."""
 
     def is_paused(self) -> bool:
-        return bool(self.select("settings", "1", "WHERE name IN (?, ?, ?)", PAUSES))
+        return bool(self.select("settings", "1", WHERE_PAUSED))
 
     def _select_part(self, table: str, columns: str, first_byte: int) -> list[Any]:
         bounds = bytes([first_byte]), bytes([first_byte]) + b"\xff" * 31
