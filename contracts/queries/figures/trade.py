@@ -15,8 +15,9 @@
   headings, and `compared_g` is what the exporters declared for those same consignments. So a consignment that is only
   partly imported shows a difference. Cancelled imports are left out, and so are declarations whose export or import
   omits a net mass. Goods that pass through a warehouse
-  [count once](docs/reference/declarations.md#the-procedure-of-an-import). A goods list's total net mass is taken to
-  cover all its items. An amendment makes a suspended declaration undecided again.
+  [count once](docs/reference/declarations.md#the-procedure-of-an-import). They count when they enter the
+  territory, as in the UN's trade statistics, so they stay in both figures if they later leave for a third country.
+  A goods list's total net mass is taken to cover all its items. An amendment makes a suspended declaration undecided again.
 - **Trucks that arrived**, in `comity trade --goods`, reached their destination with goods of the declaration. Trucks
   whose goods were lost or all came back do not count.
 - **Written off** is what movements [have used of a document](docs/reference/documents.md#official-documents). What

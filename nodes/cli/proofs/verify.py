@@ -103,7 +103,7 @@ def verify(
 
     A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence, or a gateway's ZIP file
     of certificates. The command prints the three answers with their remarks, what the file is about, and each check
-    that fails. Only --against uses a network.
+    that fails. Only --against uses a network. A ZIP file can lack a trip, because its sender chooses the files.
 
     Of a PDF, only the attached proof is verified. Compare its page with the proven boxes that are printed here.
 
