@@ -16,6 +16,11 @@ _BINARY_FORMATS = (
     (b"%PDF-", "a PDF: ask for the file from which it was made"),
     (b"\x1f\x8b", "a compressed file: unpack it first"),
 )
+_ONLY_CHINESE = re.compile(r"[\x00-\x7f\u4e00-\u9fff]+")
+# Four Russian letters, or an accent amid a word. In GBK the first would be four syllables that all begin with xi, and
+# the second a Chinese character between Latin letters.
+_EUROPEAN_WORD = re.compile(rb"(\xd0[\xa1-\xbf]){4}|[A-Za-z][\xc3-\xc5][\xa1-\xbf][a-z]")
+_WINDOWS_EURO = "comity.windows_euro"
 _LINE_END = re.compile(r"\r\n?")
 
 
@@ -39,6 +44,16 @@ class AmbiguousEncoding(WrongEncoding):
     """A file gives one text in its stated encoding, and another in UTF-8."""
 
 
+def _read_windows_euro(error: UnicodeError) -> tuple[str, int]:
+    """Chinese Windows writes the euro sign as the byte 0x80, which browsers read and Python's codec refuses."""
+    if isinstance(error, UnicodeDecodeError) and error.encoding == "gb18030" and error.object[error.start] == 0x80:
+        return "€", error.start + 1
+    raise error
+
+
+codecs.register_error(_WINDOWS_EURO, _read_windows_euro)
+
+
 def decode_text(data: bytes, encoding: str = "utf-8") -> str:
     """Decode a text file, without its byte order mark and with `\\n` line endings. Raises UnparsableInput.
 
@@ -51,18 +66,26 @@ def decode_text(data: bytes, encoding: str = "utf-8") -> str:
         data, encoding = data.removeprefix(codecs.BOM_UTF8), "utf-8"
     refusal = f"is not {encoding.upper()}: save it as UTF-8"
     try:
-        text = data.decode(encoding)
+        text = data.decode(encoding, _WINDOWS_EURO)
     except UnicodeDecodeError as error:
         raise WrongEncoding(refusal, data.count(b"\n", 0, error.start) + 1) from error
     if "\0" in text:  # UTF-16 can be valid in other encodings
         raise WrongEncoding(f"has a zero byte, so it {refusal}", text.count("\n", 0, text.index("\0")) + 1)
     # A code page accepts nearly any bytes, so it would garble a file that has since been saved as UTF-8.
-    if encoding != "utf-8" and not data.isascii() and _is_utf8(data):
+    is_plausible = encoding == "gb18030" and is_also_chinese(data)
+    if encoding != "utf-8" and not data.isascii() and _is_utf8(data) and not is_plausible:
         raise AmbiguousEncoding(
             f"is stated to be {encoding.upper()}, but is also valid UTF-8: save it as UTF-8, and state that instead",
             next(number for number, line in enumerate(data.split(b"\n"), 1) if not line.isascii()),
         )
     return _LINE_END.sub("\n", text)
+
+
+def is_also_chinese(data: bytes) -> bool:
+    """Return whether a file is valid UTF-8, but could as well be common Chinese words in GBK, such as 毛毯."""
+    if data.isascii() or data.startswith(codecs.BOM_UTF8) or not _is_utf8(data) or _EUROPEAN_WORD.search(data):
+        return False
+    return _ONLY_CHINESE.fullmatch(data.decode("gb2312", "replace")) is not None
 
 
 def _is_utf8(data: bytes) -> bool:

@@ -5,7 +5,7 @@ Without a client, nothing here needs more than the light install.
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from comity._api.client.errors import NotFound
@@ -71,9 +71,9 @@ def seal_payload(
     # Only `comity sign` learns the kind and checks the other fields. All new versions are sealed alike.
     kind = LODGE if "home" in payload or is_presumed_new else "declaration.request_amendment"
     try:
-        prepared = prepare(Draft(kind, ucr, payload), present)
         chosen = every_private_field(payload["content"]) if EVERY_FIELD in names else names
-        sealed = seal_prepared(replace(prepared, sealed_fields=tuple(chosen or prepared.sealed_fields)), keys)
+        prepared = prepare(Draft(kind, ucr, payload), present, chosen)
+        sealed = seal_prepared(prepared, keys)
     except (LedgerError, PayloadError, KeyError, TypeError) as error:
         raise UsageError(str(error)) from error
     if not sealed.openings:

@@ -22,7 +22,7 @@ from comity._api.documents.formats.already_lodged import (
 from comity._api.documents.formats.importing import ImportOptions, ImportResult
 from comity._api.documents.formats.interface import MAX_FILE_BYTES
 from comity._api.documents.formats.lodging import seal_prepared
-from comity._api.documents.formats.preparing import AMEND, LODGE, WCO, PreparedDraft, prepare
+from comity._api.documents.formats.preparing import AMEND, LODGE, PreparedDraft, prepare
 from comity._api.messages import message_json
 from comity._api.protocol.payload_json import as_json
 from comity._api.runtime.failures import UnavailableError, UsageError
@@ -44,7 +44,6 @@ class SigningOptions:
 
     sign: Callable[[str, str, Mapping[str, Any]], Statement]  # takes the kind, the UCR and the payload
     envelope_keys: Mapping[str, bytes]
-    leave_open: bool
     attachments: tuple[Path, ...]
     documents: Mapping[str, Path]  # by the name under which the declaration has them
     cites: tuple[Path, ...] = ()  # crossing certificates, which are attached too
@@ -70,7 +69,7 @@ def _skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gate
     An amendment gets the UCR under which its declaration was lodged, and is skipped only if that is in doubt.
     """
     result = job.result
-    if result is None or result.format == WCO or (result.kind != LODGE and not result.earlier_subjects):
+    if result is None or (result.kind != LODGE and not result.earlier_subjects):
         return False
     search = Search(result, secret)
 
@@ -141,7 +140,7 @@ def _fit_new_version(job: ImportJob, gateway: Gateway | None, signing: SigningOp
         return
     job.result, job.present = gateway.new_version(job.result, signing.corrected_version)
     # The contract rejects an amendment that publishes sealed fields silently.
-    if signing.leave_open and job.result.kind == AMEND:
+    if job.result.source.leave_open and job.result.kind == AMEND:
         job.result = replace(job.result, payload={**job.result.payload, "reveals": list(SEALED_GROUPS)})
 
 
@@ -150,8 +149,8 @@ def _sign(job: ImportJob, signing: SigningOptions, options: ImportOptions) -> No
     result = job.result
     if result is None:
         return
-    prepared = _prepare(job, result, leave_open=signing.leave_open)
-    if prepared.sealed_fields and not signing.leave_open and not signing.envelope_keys:
+    prepared = _prepare(job, result)
+    if prepared.sealed_fields and not result.source.leave_open and not signing.envelope_keys:
         raise UsageError(
             f"{job.file}: not signed: these fields would be on the ledger for ever: {_some(prepared.sealed_fields)}; "
             f"give the authorities' keys to seal them ({_KEY_OPTIONS}), or say --open"
@@ -159,9 +158,7 @@ def _sign(job: ImportJob, signing: SigningOptions, options: ImportOptions) -> No
     files = _files_to_attach(job, result, signing, options)
     try:
         original = files[0] if files else None
-        job.lodgement = seal_prepared(
-            prepared, signing.envelope_keys, original=original, documents=files[1:], leave_open=signing.leave_open
-        )
+        job.lodgement = seal_prepared(prepared, signing.envelope_keys, original=original, documents=files[1:])
     except LedgerError as error:
         raise UsageError(f"{job.file}: cannot be sealed: {error}") from error
     job.statement = signing.sign(result.kind, result.subject, job.lodgement.payload)
@@ -172,7 +169,7 @@ def _sign(job: ImportJob, signing: SigningOptions, options: ImportOptions) -> No
     )
 
 
-def _prepare(job: ImportJob, result: ImportResult, *, leave_open: bool) -> PreparedDraft:
+def _prepare(job: ImportJob, result: ImportResult) -> PreparedDraft:
     """Prepare the job's statement now that its record is known, and bring its report up to date."""
     if "content" not in result.payload:
         return PreparedDraft(result.draft)
@@ -181,7 +178,7 @@ def _prepare(job: ImportJob, result: ImportResult, *, leave_open: bool) -> Prepa
     job.report["warnings"] += map(str, warnings)
     job.report["warning_messages"] += map(message_json, warnings)
     job.report.update(kind=result.kind, payload=as_json(result.payload), commercial=list(prepared.sealed_fields))
-    if result.kind == AMEND and job.present is None and not leave_open:
+    if result.kind == AMEND and job.present is None and not result.source.leave_open:
         job.report["notes"].append("the lodged version was not read, so everything that can be sealed is sealed")
     return prepared
 

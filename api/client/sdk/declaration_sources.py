@@ -62,7 +62,7 @@ def _prepared(given: Mapping[str, Any], options: ImportOptions) -> PreparedDraft
     kind = AMEND if options.amendment_reason else LODGE
     terms = {"reason": options.amendment_reason} if kind == AMEND else _sides(given, options)
     payload = with_canonical_identifiers(kind, {**terms, "content": {"containers": [], **given}})
-    prepared = prepare(Draft(kind, options.ucr, payload, Source(DICTIONARY)), None)
+    prepared = prepare(Draft(kind, options.ucr, payload, Source(DICTIONARY, leave_open=options.leave_open)), None)
     if not options.ucr:
         refuse_missing(["ucr", *(each.field for each in prepared.problems if each.is_missing)])
     return prepared

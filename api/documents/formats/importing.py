@@ -79,6 +79,7 @@ class ImportOptions:
     ucr_secret: bytes = field(default=b"", repr=False)
     cites: Sequence[bytes] = ()  # crossing certificates of the previous leg, for a file that is not one itself
     finds_amended: bool = False  # the caller will look for the declaration to amend, so `ucr` may be empty
+    leave_open: bool = False  # the sender publishes the parties and prices
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,7 +192,8 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         date = declaration.date and declaration.date.isoformat()
         payload["content"]["original"] = filled(format=found.name, number=declaration.number, date=date)
     _lay_over(payload, options.fields, builder, report)
-    source = Source(found.name, builder.field_namer(), frozenset(report.uninvoiced_items), report.cites_sealed_texts)
+    uninvoiced = frozenset(report.uninvoiced_items)
+    source = Source(found.name, builder.field_namer(), uninvoiced, report.cites_sealed_texts, options.leave_open)
     prepared = _check(Draft(request.kind, subject, payload, source), builder, report)
     _check_transit_direction(declaration, options.authorities.get(payload.get("partner", ""), ""), report)
     if report.arrivals and not report.problems and "content" in payload:

@@ -10,9 +10,11 @@ from comity._api.documents.attachments import kinds
 from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.sealing import seal_content
 from comity._api.documents.formats.preparing import PreparedDraft
+from comity._api.documents.formats.repeated_parties import without_repeats
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.commitments import encode_openings
 from comity._contracts.declaration.goods_list import fold_if_large
+from comity._contracts.declaration.newest import SEALED_GROUPS
 from comity._ledger.errors import Misuse
 
 
@@ -42,9 +44,8 @@ def seal_prepared(
     *,
     original: Document | None = None,
     documents: Sequence[Document] = (),
-    leave_open: bool = False,
 ) -> Lodgement:
-    """Seal the chosen fields, unless `leave_open`, and attach the files, which are always sealed.
+    """Seal the chosen fields, unless the draft is to be left open, and attach the files, which are always sealed.
 
     `keys` has the envelope key of each authority. Raises LedgerError if one is lacking, if something is too large, or
     if the content has a problem.
@@ -54,8 +55,8 @@ def seal_prepared(
     draft = prepared.draft
     if "content" not in draft.payload:
         return Lodgement(dict(draft.payload))
-    content = dict(draft.payload["content"])
-    names = () if leave_open else prepared.sealed_fields
+    names = () if draft.source.leave_open else prepared.sealed_fields
+    content = without_repeats(draft.payload["content"], names)
     files = list(dict.fromkeys((*([original] if original else []), *documents)))
     for side in ("home", "partner") if names or files else ():
         if side in draft.payload and draft.payload[side] not in keys:
@@ -66,7 +67,7 @@ def seal_prepared(
     sealed_hashes = {hashlib.sha256(f.data).digest(): each.sha256 for f, each in zip(files, attached, strict=True)}
     if attached:
         content["attachments"] = [*content.get("attachments", ()), *(each.sha256 for each in attached)]
-        linked = _link_documents(content, sealed_hashes, skip=() if leave_open else prepared.kept_sealed)
+        linked = _link_documents(content, sealed_hashes, skip=() if draft.source.leave_open else prepared.kept_sealed)
         names = tuple(name for name in names if name not in linked)
     if original is not None:
         content["original"] = {
@@ -111,6 +112,8 @@ def differences(ours: Mapping[str, Any], lodged: Mapping[str, Any]) -> list[str]
     Fields that are sealed in the lodged content cannot be compared, and files are sealed anew each time.
     """
     sealed = {each["name"] for each in lodged.get("commitments", ())}
+    if "place" not in lodged.get("delivery_terms", {}):
+        ours = without_repeats(ours, SEALED_GROUPS["parties"])
     ignored = {"commitments", "envelope_sha256", "attachments", "original", "goods", "documents", "offices"} | sealed
     found = [name for name in sorted({*ours, *lodged} - ignored) if ours.get(name) != lodged.get(name)]
     if len({content.get("original", {}).get("number") for content in (ours, lodged)} - {None}) > 1:

@@ -6,25 +6,41 @@ of formats only read, and callers have no checks of their own. A new rule belong
 
 ## What is checked before signing
 
-Every declaration gets the same checks, whatever its source and whichever of Comity's programs signs it. The checks
-change nothing in it.
+Every declaration gets the same checks, whatever its source and whichever of Comity's programs signs it. Only the rule
+about sealed parties, below, changes anything in it.
 
 | finding | result |
 | --- | --- |
 | a missing party, country, gross mass, tariff code or description, or any invalid field | refused |
 | a net mass above the gross mass, or quantities that weigh over twice as much | refused |
 | an `amount` of money with a decimal point: it counts the smallest unit, so 7,200.50 USD is `720050` | refused |
+| a text that has lost letters, such as `?лгі` for `Үлгі` | refused |
 | a total that is not the sum of the items, or a quantity times a price that is not the value | warning |
 | a gross mass of over a hundred times the net mass, as when tonnes are taken for kilograms | warning |
 | a country that is not in ISO 3166-1, or a currency that is not in ISO 4217, such as `RMB` for `CNY` | warning |
-| a readable field, such as the place of delivery or a reason, that has a sealed party's name or number | warning |
 
-The check for a sealed party's name ignores its legal form. It misses a name that is translated, shortened or under four
-letters long. It knows only the parties of the version being signed, so never name a former party in an amendment's
-reason.
+A text has lost letters if it has `?` directly before a letter, or `??`, or `�`. In a party's name or address, or a
+place, `?` after a letter counts too. No encoding brings them back, so use the workbook, or correct the field.
 
 A spreadsheet's reader also takes `RMB` for `CNY`, and refuses an unknown country or a total that does not add up. A
 `DecMessage` is checked against China's tables of countries and currencies.
+
+## A sealed party in a readable field
+
+If a readable field has the name or the number of a sealed party, Comity does the following, and tells you:
+
+| field | result |
+| --- | --- |
+| a description, a specification, or a reference to a document | sealed too |
+| the place of delivery, or the title of an agency's certificate | left out; the sealed original file still has it |
+| a producer, an AEO number, or a certificate's number | stays readable, because it is matched with a register |
+| any other, such as a reason | refused, unless you publish the parties with `--open` or `leave_open` |
+
+A name of one word may be an ordinary word, as in *Grain LLP*. So it causes a refusal only in a text that has a legal
+form, or that gives it a capital after the first word. Otherwise you get a warning.
+
+The check ignores a name's legal form. It misses a name that is translated, shortened or under four letters long. It
+knows only the parties of the version being signed, so never name a former party in an amendment's reason.
 
 ## What a new version seals
 
@@ -51,7 +67,7 @@ To choose the sealed fields yourself, use `comity import --open`, `comity envelo
 """
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -59,6 +75,7 @@ from comity._api.documents.formats.consistency import contradictions
 from comity._api.documents.formats.countries import unknown_countries, unknown_currencies
 from comity._api.documents.formats.draft_problems import DraftProblem, content_problems, term_problems
 from comity._api.documents.formats.from_content import figures_from_content
+from comity._api.documents.formats.lost_letters import lost_letters
 from comity._api.documents.formats.repeated_parties import repeated_parties
 from comity._api.messages import Message
 from comity._contracts.declaration.private_fields import COMMITMENTS, default_sealed_fields, every_private_field
@@ -85,6 +102,8 @@ class Source:
     uninvoiced_items: frozenset[int] = frozenset()
     # The content is taken from another declaration, of which `seals_texts` holds.
     repeats_sealed_texts: bool = False
+    # The sender has said that nothing is to be sealed, so other fields may repeat the parties.
+    leave_open: bool = False
 
     @property
     def seals_all(self) -> bool:
@@ -118,21 +137,27 @@ class PreparedDraft:
         return (*self.term_problems, *self.content_problems)
 
 
-def prepare(draft: Draft, present: Record | None) -> PreparedDraft:
-    """Check a draft, and choose what to seal. `present` is the declaration's record, or None if it is not known."""
+def prepare(draft: Draft, present: Record | None, chosen: Sequence[str] = ()) -> PreparedDraft:
+    """Check a draft, and choose what to seal. `present` is the declaration's record, or None if it is not known.
+
+    `chosen` has the sender's own choice of sealed fields, if any.
+    """
     content: Any = draft.payload.get("content")
     of_terms = tuple(term_problems(draft.kind, draft.subject, draft.payload))
     of_content = tuple(content_problems(draft.subject, content))
     if not all(each.is_contradiction for each in of_content):
         return PreparedDraft(draft, content_problems=of_content, term_problems=of_terms)
     kept = _kept_sealed(draft, present)
-    sealed = tuple(dict.fromkeys((*kept, *default_sealed_fields(content))))
+    sealed = chosen or (*kept, *default_sealed_fields(content))
     source = draft.source
+    repeats = repeated_parties(draft.payload, () if source.leave_open else sealed, source.field_name)
+    sealed, kept = (tuple(dict.fromkeys((*names, *repeats.to_seal))) for names in (sealed, kept))
+    of_content += (*lost_letters(content), *repeats.problems)
     warnings = (
         *_contradictions(content, source),
         *unknown_countries(content, source.field_name),
         *unknown_currencies(content, source.field_name),
-        *repeated_parties(draft.payload, sealed, source.field_name),
+        *repeats.warnings,
     )
     return PreparedDraft(draft, sealed, kept, warnings, of_content, of_terms)
 

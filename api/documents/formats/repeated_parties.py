@@ -1,18 +1,25 @@
-"""Finds the name or the number of a sealed party in the texts that stay readable."""
+"""Keeps the name and the number of a sealed party out of the texts that stay readable."""
 
 import re
 import unicodedata
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
 from typing import Any
 
+from comity._api.documents.formats.content_texts import texts_of
+from comity._api.documents.formats.draft_problems import DraftProblem
 from comity._api.messages import Message
-from comity._contracts.declaration.private_fields import PARTIES
+from comity._contracts.declaration.private_fields import PARTIES, every_private_field
 from comity._ledger.parsing.codes import LOOK_ALIKES
 
 _SHOWN_FIELDS = 10
 _IDENTIFYING = ("name", "other_name", "business_number", "customs_number")
 # The ledger needs these to be readable, and the declarant cannot choose them.
 _PARTICIPANTS = ("home", "partner", "carrier", "declarant")
+# No rule reads these, and officers find them in the sealed original file.
+_is_dispensable = re.compile(r"content\.(delivery_terms\.place|documents\[\d+]\.name)").fullmatch
+# Registers and agencies' certificates are matched with these.
+_must_be_readable = re.compile(r".*\.(producer\.\w+|(trusted_traders|documents)\[\d+]\.number)").fullmatch
 # A name is often repeated without its legal form. The list is model-written.
 _LEGAL_FORM = re.compile(
     r"\b(co|ltd|limited|inc|llc|llp|jsc|gmbh|corp|company|too|тоо|ооо|[зоп]?ао|ип|кх|жшс|ақ|осоо)\b"
@@ -25,42 +32,85 @@ _WORD = re.compile(r"[\u3400-\u9fff]|\d+|[^\W\d_\u3400-\u9fff]+")
 _SHORTEST_NAME = 4
 
 
+@dataclass(slots=True)
+class Repeats:
+    """What to do about the readable fields that name a sealed party."""
+
+    to_seal: list[str] = field(default_factory=list)
+    warnings: list[Message] = field(default_factory=list)
+    problems: list[DraftProblem] = field(default_factory=list)
+
+
 def repeated_parties(
     payload: Mapping[str, Any], sealed_fields: Collection[str], field_name: Callable[[str], str]
-) -> list[Message]:
-    """Return a warning for each readable field of a valid payload that names a party among `sealed_fields`."""
-    sealed = set(sealed_fields)
-    names = {_words(_LEGAL_FORM.sub(" ", each)): each for each in _party_texts(payload["content"], sealed)}
-    names = {words: name for words, name in names.items() if len(words.replace(" ", "")) >= _SHORTEST_NAME}
-    hidden = {*_PARTICIPANTS, *("content." + re.sub(r"/(\d+)", r"[\1]", each).replace("/", ".") for each in sealed)}
-    found: list[Message] = []
-    for path, text in _texts(payload, "", hidden) if names else ():
-        words = _words(text)
-        repeated = next((name for own_words, name in names.items() if own_words in words), None)
-        if repeated is not None:
-            found.append(Message("import.repeats_party", field=field_name(path), party=repeated))
-    if len(found) > _SHOWN_FIELDS:
-        found[_SHOWN_FIELDS:] = [Message("import.more_repeats", n=len(found) - _SHOWN_FIELDS)]
+) -> Repeats:
+    """Decide for each readable field of a valid payload that names a party among `sealed_fields`."""
+    content, sealed = payload["content"], set(sealed_fields)
+    names = _party_names(content, sealed)
+    sealable = {_path(name): name for name in every_private_field(content)}
+    found = Repeats()
+    for path, text in texts_of(payload, "", {*_PARTICIPANTS, *map(_path, sealed)}) if names else ():
+        if not (repeated := _names_in(text, names)):
+            continue
+        about = {"field": field_name(path), "party": names[repeated[0]]}
+        if name := sealable.get(path) or sealable.get(path.rpartition(".")[0]):
+            found.to_seal.append(name)
+            found.warnings.append(Message("import.repeat_sealed", **about))
+        elif _is_dispensable(path):
+            found.warnings.append(Message("import.repeat_left_out", **about))
+        elif _must_be_readable(path) or all(_may_be_common_word(each, text) for each in repeated):
+            found.warnings.append(Message("import.repeats_party", **about))
+        else:
+            found.problems.append(DraftProblem(Message("import.repeat_refused", party=about["party"]), path))
+    if len(found.warnings) > _SHOWN_FIELDS:
+        found.warnings[_SHOWN_FIELDS:] = [Message("import.more_repeats", n=len(found.warnings) - _SHOWN_FIELDS)]
     return found
 
 
+def without_repeats(content: Mapping[str, Any], sealed_fields: Collection[str]) -> dict[str, Any]:
+    """Return an open content without the place of delivery and the readable titles that name a sealed party."""
+    names = _party_names(content, sealed_fields)
+
+    def without(holder: Mapping[str, Any], key: str) -> dict[str, Any]:
+        return {name: value for name, value in holder.items() if name != key or not _names_in(value, names)}
+
+    reduced = dict(content)
+    if "delivery_terms" in content:
+        reduced["delivery_terms"] = without(content["delivery_terms"], "place")
+    if "documents" in content:
+        reduced["documents"] = [
+            each if f"documents/{position}" in sealed_fields else without(each, "name")
+            for position, each in enumerate(content["documents"])
+        ]
+    return reduced
+
+
+def _path(sealed_name: str) -> str:
+    return "content." + re.sub(r"/(\d+)", r"[\1]", sealed_name).replace("/", ".")
+
+
+def _party_names(content: Mapping[str, Any], sealed: Collection[str]) -> dict[str, str]:
+    """Return the names and numbers of the sealed parties, by their comparable words."""
+    names = {_words(_LEGAL_FORM.sub(" ", each)): each for each in _party_texts(content, sealed)}
+    return {words: name for words, name in names.items() if len(words.replace(" ", "")) >= _SHORTEST_NAME}
+
+
+def _names_in(text: str, names: Iterable[str]) -> list[str]:
+    words = _words(text)
+    return [name for name in names if name in words]
+
+
+def _may_be_common_word(name: str, text: str) -> bool:
+    """Return whether a name is one word, which the text uses without a legal form or a capital amid a sentence."""
+    if not name.strip().isalpha() or _LEGAL_FORM.search(text):
+        return False
+    return not any(word[0].isupper() and _words(word) == name for word in text.split()[1:])
+
+
 def _party_texts(content: Mapping[str, Any], sealed: Collection[str]) -> Iterator[str]:
-    yield from (content[role] for role in PARTIES if role in sealed)
-    for party in content["parties"] if "parties" in sealed else ():
+    yield from (content[role] for role in PARTIES if role in sealed and role in content)
+    for party in content.get("parties", ()) if "parties" in sealed else ():
         yield from (party[name] for name in _IDENTIFYING if name in party)
-
-
-def _texts(value: object, path: str, hidden: Collection[str]) -> Iterator[tuple[str, str]]:
-    if path in hidden:
-        return
-    if isinstance(value, str):
-        yield path, value
-    elif isinstance(value, Mapping):
-        for name, member in value.items():
-            yield from _texts(member, f"{path}.{name}".lstrip("."), hidden)
-    elif isinstance(value, list | tuple):
-        for position, element in enumerate(value):
-            yield from _texts(element, f"{path}[{position}]", hidden)
 
 
 def _words(text: str) -> str:

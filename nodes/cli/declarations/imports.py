@@ -384,6 +384,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         documents={name: document_sha256(path) for name, path in documents.items()},
         amendment_reason=arguments.amendment_reason or arguments.correction_reason,
         finds_amended=gateway is not None,
+        leave_open=arguments.in_the_open,
         read=_read_options(arguments),
         goods_sheet=arguments.goods_sheet,
         authorities=countries,
@@ -442,7 +443,6 @@ def _sign(
     signing = SigningOptions(
         sign,
         keys,
-        arguments.in_the_open,
         arguments.attachments,
         documents,
         arguments.cites,

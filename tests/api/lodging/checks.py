@@ -88,12 +88,31 @@ CHECKS = {
         {"tabular": (SIGNED, None), "cn-decmessage": (REFUSED, "expected a code from the table")},
     ),
     "party in an open field": Check(
-        "repeats_party",
+        "repeat_sealed",
         {"description": "Wheat for CANARYBUYER MILL"},
         SIGNED,
-        "repeats a sealed party",
+        "is sealed too",
         {"wco": (SIGNED, None)},  # its descriptions are sealed
     ),
+    "party as the place": _only_in_json(
+        "repeat_left_out",
+        lambda content: content | {"delivery_terms": {"code": "DAP", "place": "Canarybuyer Mill warehouse"}},
+        SIGNED,
+        "is left out",
+    ),
+    "party as the producer": _only_in_json(
+        "repeats_party",
+        lambda content: _with_item(producer={"name": "Ulgi Farm"})(content) | {"consignor": "Ulgi Farm LLP"},
+        SIGNED,
+        "repeats a sealed party",
+    ),
+    "party in a certificate's kind": _only_in_json(
+        "repeat_refused",
+        lambda content: content | {"documents": [{"kind": "Canarybuyer Mill", "number": "1", "certificate": "origin"}]},
+        REFUSED,
+        "reword it",
+    ),
+    "lost letters": Check("lost_letters", {"description": "Bidai ?ny"}, REFUSED, "has lost letters"),
     "decimal amount": _only_in_json(
         "minor_units", _with_item(value={"amount": 987654.00, "currency": "USD"}), REFUSED, "smallest unit"
     ),

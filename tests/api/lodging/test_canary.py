@@ -148,5 +148,7 @@ def test_the_archive_has_a_marker_only_where_the_declarant_left_it_open(world, t
     goods = lodged_for(world, tmp_path, AMEND, **SEALED_BY_WCO)
     send(world, tmp_path, "console", AMEND, JSON, [replace(goods, gross_kg=22_000)])
     assert exported() == set()
-    send(world, tmp_path, "console", LODGE, JSON, [Goods(world.numbers()[0], description="Canaryseller's wheat")])
-    assert exported() == {b"canaryseller"}
+    send(world, tmp_path, "console", LODGE, JSON, [Goods(world.numbers()[0], description="Canaryseller Agro wheat")])
+    assert exported() == set()
+    send(world, tmp_path, "console", LODGE, JSON, [Goods(world.numbers()[0], description="Canarygoods wheat")])
+    assert exported() == {b"canarygoods"}

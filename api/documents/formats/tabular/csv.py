@@ -19,11 +19,11 @@ API, the `answers` of Python's `lodge` and a [mapping](#the-mapping) each take `
 supplier, whose next file may have another.
 
 Check the names in the result, because almost any file can be read in a wrong encoding. A file that Excel saved as *CSV
-UTF-8* is marked as such, and is read so whatever you state. An unmarked file that is valid both in UTF-8 and in the
-stated encoding is refused, unless it is plain ASCII.
+UTF-8* is marked as such, and is read so whatever you state. An unmarked file that is evidently UTF-8 is refused if you
+state another encoding.
 
-A few Chinese words in GBK, such as 毛毯, are also valid UTF-8. If a file has no others, it is misread, so send the
-workbook.
+A few Chinese words in GBK, such as 毛毯, are also valid UTF-8, and `Café` in UTF-8 is also `Caf茅`. If a file has no
+others, Comity shows both readings, and asks you to state `utf-8` or `gb18030`.
 """
 
 import csv
@@ -42,7 +42,7 @@ from comity._api.documents.formats.tabular.headings import MAX_ROWS_TO_HEADING, 
 from comity._api.documents.formats.tabular.mapping import ColumnMapping
 from comity._api.messages import Message
 from comity._ledger.parsing.table import SEPARATORS
-from comity._ledger.parsing.text import AmbiguousEncoding, UnparsableInput, WrongEncoding, decode_text
+from comity._ledger.parsing.text import AmbiguousEncoding, UnparsableInput, WrongEncoding, decode_text, is_also_chinese
 from comity._ledger.parsing.xml_encoding import markup_of
 
 HeadingCounter = Callable[[list[str]], int]  # how many fields of a row are known headings
@@ -67,7 +67,7 @@ def looks_like_csv(data: bytes) -> bool:
 
 def read_sheet(data: bytes, mapping: ColumnMapping, report: Report, count: HeadingCounter | None = None) -> Sheet:
     count = count or partial(heading_score, mapping=mapping)
-    text = _decode(data, mapping.encoding or "utf-8")
+    text = _decode(data, mapping.encoding)
     if stated := _SEPARATOR_LINE.match(text):
         separator, text = stated[1], text[stated.end() :]
     else:
@@ -109,7 +109,12 @@ def _score(text: str, separator: str, count: HeadingCounter) -> int:
     return best
 
 
-def _decode(data: bytes, encoding: str) -> str:
+def _decode(data: bytes, stated: str) -> str:
+    if not stated and is_also_chinese(data):
+        word = next(each for each in re.split(rb"[\s,;]", data) if not each.isascii())
+        readings = {"utf8": f"{word.decode():.40}", "gbk": f"{word.decode('gb18030'):.40}"}
+        raise CsvEncodingError(Message("sheet.encoding_either", **readings))
+    encoding = stated or "utf-8"
     try:
         return decode_text(data, encoding)
     except AmbiguousEncoding as error:

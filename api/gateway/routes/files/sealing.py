@@ -222,7 +222,12 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: AnyPar
         if asked.kind in _WITH_FIGURES:
             return json_response(await _seal_figures(gateway, caller, asked), 200, NO_STORE)
         form = _original_format(asked.payload)
-        source = Source(form, uninvoiced_items=asked.uninvoiced_items, repeats_sealed_texts=asked.seal_all)
+        source = Source(
+            form,
+            uninvoiced_items=asked.uninvoiced_items,
+            repeats_sealed_texts=asked.seal_all,
+            leave_open=asked.leave_open,
+        )
         draft = Draft(asked.kind, asked.subject, asked.payload, source)
         prepared = await queue.run(caller, prepare, draft, await _present_record(gateway, caller, draft))
         found: Sequence[FormProblem] = prepared.problems[:MAX_FORM_PROBLEMS]
@@ -231,7 +236,7 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: AnyPar
         if not found and not asked.check_only:
             keys = await _envelope_keys(gateway) if names else {}
             try:
-                lodgement, sealed = await queue.run(caller, _seal, prepared, keys, asked.leave_open)
+                lodgement, sealed = await queue.run(caller, _seal, prepared, keys)
             except (PayloadError, LedgerError) as error:
                 found = [FormProblem(message_of(error))]
             else:
@@ -330,10 +335,10 @@ def _parse_draft(body: bytes) -> SealingRequest:
     return draft
 
 
-def _seal(prepared: PreparedDraft, keys: dict[str, bytes], leave_open: bool) -> tuple[Lodgement, dict[str, Any]]:
+def _seal(prepared: PreparedDraft, keys: dict[str, bytes]) -> tuple[Lodgement, dict[str, Any]]:
     """Seal a draft. Also return its part of the answer: the payload, its content opened again, and its parties."""
     draft = prepared.draft
-    lodgement = seal_prepared(prepared, keys, leave_open=leave_open)
+    lodgement = seal_prepared(prepared, keys)
     validate_signable(draft.kind, draft.subject, lodgement.payload)
     content = lodgement.payload["content"]
     listed = next((each.data for each in lodgement.uploads if each.kind is kinds.GOODS), None)

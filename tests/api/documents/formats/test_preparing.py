@@ -73,10 +73,10 @@ def test_a_quantity_stands_in_for_a_missing_net_mass_in_the_check_of_units(unit,
     assert ("import.gross_far_above_net" in codes) == warns
 
 
-def test_a_reason_that_has_a_sealed_business_number_gets_a_warning():
+def test_a_reason_that_has_a_sealed_business_number_is_refused():
     parties = [{"role": "buyer", "business_number": "170440012345"}]
-    (warning,) = amendment(None, "now sold to BIN170440012345", parties=parties).warnings
-    assert warning.params == {"field": "reason", "party": "170440012345"}
+    (problem,) = amendment(None, "now sold to BIN170440012345", parties=parties).problems
+    assert (problem.field, problem.message.params) == ("reason", {"party": "170440012345"})
 
 
 @pytest.mark.parametrize("amount", ["7200.00", "7200.50", "7200.0", "7.2e3"])

@@ -20,7 +20,9 @@ from comity._contracts.queries.mentions import search_terms
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.declarations import import_network, imports
+from tests.api.lodging import files
 from tests.support.commands import run_command
+from tests.support.formats.r055 import EXAMPLE_UCR
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
 HEADER = "Seller: {seller};;;\nBuyer: {buyer};;;\nInvoice No: {number};Date: {date};;\nTruck No: {truck};;;\n"
@@ -109,6 +111,34 @@ def lodge_first(*options, **changes):
     first = lodge("http://gateway.invalid", *SIGN, *FIRST, *ANSWERS, "--save-settings", *options, **changes)
     assert first.outcome == "final", first
     return first
+
+
+def test_a_repeated_wco_file_is_already_lodged_and_uploads_nothing(ledger):
+    def state_of(out, **changes):
+        file = files.write(files.Goods(EXAMPLE_UCR, **changes), "wco", Path())
+        options = ("--home", "kz-kgd", "--submit", "http://gateway.invalid", *SIGN[:4], "--policy=trust", "--out", out)
+        (report,) = json.loads(run_command("import", file, "--json", *options).stdout)["documents"]
+        return report.get("problem") or report["state"]
+
+    assert state_of("first") == "final"
+    uploaded = set(ledger.files)
+
+    assert state_of("first") == state_of("second") == "already_lodged"
+    assert state_of("third", gross_kg=22_000) == "declaration_already_lodged"
+    assert set(ledger.files) == uploaded
+
+
+def test_a_place_that_names_the_buyer_is_left_out_which_is_no_change_of_the_file(ledger):
+    write(HEADER + "Terms: DAP {buyer} warehouse;;;\n", buyer="Dorbiljin Harvesters")
+    words = ("import", "packing.csv", "invoice.csv", "--submit", "http://gateway.invalid", *SIGN, *FIRST, *ANSWERS)
+
+    said = run_command(*words, "--answer", "confirm=yes", status=0).output
+
+    (statement,) = ledger.statements.values()
+    assert statement.payload["content"]["delivery_terms"] == {"code": "DAP"}
+    assert b"Dorbiljin" not in statement.raw
+    assert "is left out" in said
+    assert "differs" not in run_command(*words, "--answer", "confirm=yes").output
 
 
 def test_the_next_consignment_needs_only_its_files(ledger):

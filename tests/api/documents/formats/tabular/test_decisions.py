@@ -40,7 +40,7 @@ READY = {
         {"net_mass": "540 kg", "gross_mass": "610 kg"},
     ),
     "an unknown heading that is a product": (
-        "Goods;CTNS;G.W./CTN (kg);Σ\nKettle;50;12.2;610",
+        "\ufeffGoods;CTNS;G.W./CTN (kg);Σ\nKettle;50;12.2;610",
         {"gross_mass": "610 kg"},
     ),
     "equal pallets that a total confirms": (PALLETS + ";Итого;;60;3075", {"items": "3", "gross_mass": "3075 kg"}),

@@ -10,7 +10,7 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular import xls
 from tests.support.commands import run_command
-from tests.support.formats.sheets import imported
+from tests.support.formats.sheets import CONFIRM, COUNTRIES, imported
 
 RUSSIAN = "Продавец: {seller};;\nИнвойс № 17;;\nНаименование;Код ТН ВЭД;Вес брутто, кг\nБидай ұны;110100;500\n"
 KAZAKH = RUSSIAN.format(seller="Астық")
@@ -55,10 +55,48 @@ def test_the_mark_of_utf8_overrides_a_stated_code_page():
     assert description(imported(KAZAKH.encode("utf-8-sig"), {"encoding": "windows-1251"})) == "Бидай ұны"
 
 
-@pytest.mark.parametrize(("codec", "name"), [("utf-8", "轮胎"), ("gb18030", "毛")])
-def test_a_file_that_is_valid_both_in_utf8_and_in_the_stated_code_page_is_refused(codec, name):
+@pytest.mark.parametrize(
+    ("stated", "name"), [("gb18030", "轮胎"), ("gb18030", "Чайник"), ("gb18030", "Müsli"), ("kz1048", "Мука")]
+)
+def test_a_file_that_is_evidently_utf8_is_refused_under_another_stated_encoding(stated, name):
     with pytest.raises(FormatError, match="also valid UTF-8"):
-        imported(f"Goods,Qty\n{name},4\n".encode(codec), {"encoding": "gb18030"})
+        imported(f"Goods,Qty\n{name},4\n".encode(), {"encoding": stated})
+
+
+@pytest.mark.parametrize(("codec", "name"), [("gb18030", "毛毯"), ("gb18030", "石英"), ("utf-8", "Café")])
+def test_a_file_with_two_plausible_readings_shows_both_and_obeys_the_answer(codec, name):
+    data = f"Goods,Qty\n{name},4\n".encode(codec)
+    with pytest.raises(FormatError) as refused:
+        imported(data)
+
+    assert refused.value.code == "encoding"
+    assert all(data.decode(each).split()[1].removesuffix(",4") in str(refused.value) for each in ("utf-8", "gbk"))
+    assert description(imported(data, {"encoding": codec})) == name
+
+
+def test_the_mark_of_utf8_leaves_one_reading():
+    assert description(imported("Goods,Qty\nCafé,4\n".encode("utf-8-sig"))) == "Café"
+
+
+def test_the_euro_sign_of_chinese_windows_is_read():
+    data = "Goods,Qty\n轮胎 ".encode("gbk") + b"\x80,4\n"
+    assert description(imported(data, {"encoding": "gb18030"})) == "轮胎 €"
+
+
+def lost_letters_in(result):
+    return [each.field for each in result.problems if "has lost letters" in each.message]
+
+
+@pytest.mark.parametrize("encoding", ["gb18030", "windows-1251"])
+def test_a_file_that_was_saved_without_its_kazakh_letters_is_not_ready(encoding):
+    data = KAZAKH.encode(encoding.replace("gb18030", "gbk"), "replace")
+    result = imported(data, {"encoding": encoding}, parties={"consignee.name": "B"} | COUNTRIES)
+    assert lost_letters_in(result) == ["consignor.name", "items[0].description"]
+
+
+@pytest.mark.parametrize("name", ["Книга «Что делать?»", "是否野生?否", "See example.org/?id=7"])
+def test_a_real_question_mark_is_no_lost_letter(name):
+    assert imported(f"Goods,Gross weight (kg)\n{name},4\n".encode("utf-8-sig"), CONFIRM).problems == ()
 
 
 def test_an_encoding_is_neither_saved_for_a_supplier_nor_taken_from_its_saved_mapping():

@@ -2,6 +2,7 @@
 
 import datetime
 from decimal import Decimal
+from functools import partial
 
 import pytest
 from hypothesis import given, settings
@@ -20,8 +21,10 @@ from tests.support.formats.sheets import (
     with_part,
 )
 
+AS_CSV_UTF8 = partial(as_csv, encoding="utf-8-sig")
 
-def masses(*cells, heading="Net weight, kg", save=as_csv):
+
+def masses(*cells, heading="Net weight, kg", save=AS_CSV_UTF8):
     return save([["Description", heading], *(["Tea", cell] for cell in cells)])
 
 

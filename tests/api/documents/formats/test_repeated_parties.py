@@ -1,0 +1,84 @@
+"""A sealed party's name reaches the ledger through no other field."""
+
+import pytest
+from nacl.public import PrivateKey
+
+from comity._api.documents.formats.lodging import differences, seal_prepared
+from comity._api.documents.formats.preparing import AMEND, LODGE, Draft, Source, prepare
+from comity._ledger.cbor import encode
+from comity._ledger.errors import Misuse
+from tests.api.lodging.files import Goods, content
+from tests.support.formats.r055 import EXAMPLE_UCR
+
+KEYS = {name: bytes(PrivateKey.generate().public_key) for name in ("kz-kgd", "cn-gacc")}
+BUYER = "Dorbiljin Harvesters"
+PLACE = {"delivery_terms": {"code": "DAP", "place": f"{BUYER} warehouse"}}
+ITEM = {"hs": "100199", "description": "Wheat"}
+
+
+def draft(changes, buyer=f"{BUYER} Co Ltd", reason="", leave_open=False):
+    terms = {"reason": reason} if reason else {"home": "kz-kgd", "partner": "cn-gacc"}
+    payload = terms | {"content": content(Goods(EXAMPLE_UCR, buyer=buyer)) | changes}
+    return Draft(AMEND if reason else LODGE, EXAMPLE_UCR, payload, Source(leave_open=leave_open))
+
+
+def published(given, chosen=()):
+    lodgement = seal_prepared(prepare(given, None, chosen), KEYS)
+    return encode(lodgement.payload) + b"".join(each.data for each in lodgement.uploads)
+
+
+@pytest.mark.parametrize("chosen", [(), ("consignee",)])
+@pytest.mark.parametrize(
+    "changes",
+    [
+        PLACE,
+        {"goods": [ITEM | {"specification": f"for {BUYER}"}]},
+        {"goods": [ITEM] * 150 + [ITEM | {"description": f"Wheat for {BUYER}"}]},
+        {"documents": [{"kind": "contract", "number": f"{BUYER}/7"}]},
+        {"documents": [{"kind": "permit", "number": "7", "name": f"Permit of {BUYER}", "certificate": "permit"}]},
+    ],
+    ids=["place", "specification", "goods list", "document", "certificate's title"],
+)
+def test_the_buyer_is_published_only_if_the_sender_leaves_the_declaration_open(changes, chosen):
+    assert BUYER.encode() not in published(draft(changes), chosen)
+    assert published(draft(changes, leave_open=True)).count(BUYER.encode()) == 2
+
+
+def test_only_the_field_that_names_the_party_is_sealed():
+    given = draft({"goods": [ITEM, ITEM | {"description": f"Barley for {BUYER}"}]})
+    goods = seal_prepared(prepare(given, None), KEYS).payload["content"]["goods"]
+    assert [each.get("description") for each in goods] == ["Wheat", None]
+
+
+def test_a_file_equals_its_declaration_with_or_without_the_place():
+    ours = draft(PLACE).payload["content"]
+    elsewhere = ours | {"delivery_terms": {"code": "DAP", "place": "Tacheng"}}
+    lodged = seal_prepared(prepare(draft(PLACE), None), KEYS).payload["content"]
+
+    assert lodged["delivery_terms"] == {"code": "DAP"}
+    assert differences(ours, lodged) == differences(ours, ours) == []
+    assert differences(elsewhere, lodged) == ["delivery_terms"]
+
+
+@pytest.mark.parametrize(
+    ("buyer", "reason"),
+    [
+        (BUYER, f"sold to {BUYER.lower()}"),
+        ("Dorbiljin LLP", "sold to Dorbiljin."),
+        ("ТОО Астык", "продано тоо астык"),
+        ("塔城面粉有限公司", "改售给塔城面粉"),
+    ],
+)
+def test_a_reason_that_names_the_buyer_is_refused_unless_the_sender_publishes_it(buyer, reason):
+    prepared = prepare(draft({}, buyer, reason), None)
+
+    assert [each.field for each in prepared.problems] == ["reason"]
+    with pytest.raises(Misuse):
+        seal_prepared(prepared, KEYS)
+    assert prepare(draft({}, buyer, reason, leave_open=True), None).problems == ()
+
+
+@pytest.mark.parametrize("buyer", ["Grain LLP", "Road Co", "Export Ltd", "Steppe Grain Trade LLP", "Wheat LLP"])
+def test_a_common_word_in_a_name_stops_nothing(buyer):
+    codes = {"transport_mode": "road", "procedure": {"kind": "export"}}
+    assert prepare(draft(codes, buyer, "Grain was weighed again, and the wheat is lighter"), None).problems == ()
