@@ -17,7 +17,8 @@
   omits a net mass. Goods that pass through a warehouse
   [count once](docs/reference/declarations.md#the-procedure-of-an-import). They count when they enter the
   territory, as in the UN's trade statistics, so they stay in both figures if they later leave for a third country.
-  A goods list's total net mass is taken to cover all its items. An amendment makes a suspended declaration undecided again.
+  A goods list's total net mass is taken to cover all its items. An amendment makes a suspended declaration undecided
+  again.
 - **Trucks that arrived**, in `comity trade --goods`, reached their destination with goods of the declaration. Trucks
   whose goods were lost or all came back do not count.
 - **Written off** is what movements [have used of a document](docs/reference/documents.md#official-documents). What
