@@ -52,16 +52,16 @@ def repeated_parties(
     for path, text in texts_of(payload, "", {*_PARTICIPANTS, *map(_path, sealed)}) if names else ():
         if not (repeated := _names_in(text, names)):
             continue
-        about = {"field": field_name(path), "party": names[repeated[0]]}
+        shown, party = field_name(path), names[repeated[0]]
         if name := sealable.get(path) or sealable.get(path.rpartition(".")[0]):
             found.to_seal.append(name)
-            found.warnings.append(Message("import.repeat_sealed", **about))
+            found.warnings.append(Message("import.repeat_sealed", field=shown, party=party))
         elif _is_dispensable(path):
-            found.warnings.append(Message("import.repeat_left_out", **about))
+            found.warnings.append(Message("import.repeat_left_out", field=shown, party=party))
         elif _must_be_readable(path) or all(_may_be_common_word(each, text) for each in repeated):
-            found.warnings.append(Message("import.repeats_party", **about))
+            found.warnings.append(Message("import.repeats_party", field=shown, party=party))
         else:
-            found.problems.append(DraftProblem(Message("import.repeat_refused", party=about["party"]), path))
+            found.problems.append(DraftProblem(Message("import.repeat_refused", party=party), path))
     if len(found.warnings) > _SHOWN_FIELDS:
         found.warnings[_SHOWN_FIELDS:] = [Message("import.more_repeats", n=len(found.warnings) - _SHOWN_FIELDS)]
     return found

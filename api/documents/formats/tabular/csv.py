@@ -112,8 +112,8 @@ def _score(text: str, separator: str, count: HeadingCounter) -> int:
 def _decode(data: bytes, stated: str) -> str:
     if not stated and is_also_chinese(data):
         word = next(each for each in re.split(rb"[\s,;]", data) if not each.isascii())
-        readings = {"utf8": f"{word.decode():.40}", "gbk": f"{word.decode('gb18030'):.40}"}
-        raise CsvEncodingError(Message("sheet.encoding_either", **readings))
+        utf8, gbk = (f"{word.decode(each):.40}" for each in ("utf-8", "gb18030"))
+        raise CsvEncodingError(Message("sheet.encoding_either", utf8=utf8, gbk=gbk))
     encoding = stated or "utf-8"
     try:
         return decode_text(data, encoding)
