@@ -74,9 +74,8 @@ def test_a_proof_is_written_with_its_statement_or_not_at_all(folder: Path, monke
 
 
 def test_declarations_are_all_signed_before_any_is_written(folder: Path) -> None:
-    document = lodged()
-    Path("a.xml").write_bytes(document)
-    Path("b.xml").write_bytes(document)
+    Path("a.xml").write_bytes(lodged())
+    Path("b.xml").write_bytes(lodged(("2026/77", "2026/78")))
     sides = ("--home", "kz-kgd", "--partner", "cn-gacc")
     together = ("import", "a.xml", "b.xml", *sides, *SIGN, "--open", "--out", "out")
     Path("out").mkdir()
