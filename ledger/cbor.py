@@ -319,7 +319,7 @@ _ITEM_BYTES = [
 ]
 
 
-def _verify_item_count(data: bytes, max_items: int) -> None:
+def verify_item_count(data: bytes, max_items: int) -> None:
     """Raise Malformed if the input has more than `max_items` items. Counts heads only; the decoder checks the
     structure.
     """
@@ -348,7 +348,7 @@ def decode(data: bytes, *, max_bytes: int = MAX_CBOR_BYTES, max_items: int = MAX
     if len(data) > max_bytes:
         raise Malformed("too_large", f"cbor is too large: expected at most {max_bytes} bytes, got {len(data)}")
     if len(data) > max_items:
-        _verify_item_count(data, max_items)
+        verify_item_count(data, max_items)
     try:
         fast = _build(data)
         if _deterministic_length(fast, MAX_CBOR_DEPTH) == len(data):

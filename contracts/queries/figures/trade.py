@@ -33,6 +33,7 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from comity._contracts.declaration.export_trucks import is_far_beyond, shipped_g, truck_count
+from comity._contracts.declaration.import_coverage import imported_items
 from comity._contracts.declaration.import_procedures import counted_imports
 from comity._contracts.declaration.net_mass import net_masses, states_net_mass
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
@@ -183,11 +184,10 @@ def _imported_masses(record: Declaration) -> Counter[str]:
     if not record.imports or not states_net_mass(record.content):
         return masses
     for each in counted_imports(record):
-        items = import_items(each.figures_payload())
-        if items is None:
-            return Counter()
-        for heading, mass_g in items:
-            masses[heading] += mass_g
+        for code, mass_g in imported_items(each.figures) or [("", 0)]:
+            if not mass_g:
+                return Counter()
+            masses[code[:HEADING_DIGITS]] += mass_g
     return masses
 
 
