@@ -110,6 +110,7 @@ OWN_LISTS = {
     "api/connect/followers/agenda.py:_MOVEMENT_STEPS": OF_ONE_PROGRAM,
     "api/documents/formats/epcis/mapping.py:ROWS": TESTED,
     "api/documents/formats/wco/notifications.py:ROWS": TESTED,
+    "api/gateway/records/affected_trips.py:_IMPORT_STEPS": SAVES_WORK,
     "api/gateway/records/affected_trips.py:_LOCAL_STEPS": SAVES_WORK,
     "api/gateway/records/affected_trips.py:_ONWARD_STEPS": SAVES_WORK,
     "api/tables/movement_rows.py:_EARLIER_READINGS": OF_RELEASED_VERSIONS,

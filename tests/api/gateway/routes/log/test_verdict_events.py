@@ -10,15 +10,18 @@ import pytest
 from comity._api.gateway.routes.log.events import get_events
 from comity._contracts.queries.endings import VERDICT, has_ended
 from comity.verify import verify
+from tests.support.contracts.chained_ledger import founding_versions
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import a_moment, on_paper
+from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.both_gateways import both_gateways
-from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
+from tests.support.harnesses.indexed_post import IndexedPost, LocalPool, gateway_of
 from tests.support.harnesses.memory_post import AGRO, CN, KZ, MILL, SILK, STEPPE, WHY, T
 from tests.support.harnesses.served_gateway import bearer
 from tests.support.harnesses.signed_chain import POLICY, signing_key
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.lots.checks import verdict
+from tests.support.lots.lot import Lot
 from tests.support.lots.mishaps import MISHAPS, LotWithMishap, free
 from tests.support.lots.objections import refuse
 from tests.support.lots.year import Year
@@ -227,3 +230,94 @@ async def test_an_amendment_reaches_the_trucks_of_the_export_that_it_takes_off()
     post.do("amend", KZ, turned_away, {"declarations": [other], "reason_code": "data_error"})
 
     assert (since, "not_yet") in news(await listener.read())
+
+
+def imported_lot(trucks, *, has_rows=True):
+    versions = {name: each for name, each in founding_versions(NEWEST_ESCORT).items() if has_rows or name != "standing"}
+    lot = Lot(trucks, 30 * trucks + 30, IndexedPost(versions=versions))
+    for serial in range(trucks):
+        lot.declare(serial, "release", "clear", tonnes=30)
+    return lot
+
+
+async def caught_up(lot):
+    listener = Listener(lot.post, AGRO)
+    await listener.read()
+    return listener
+
+
+with_and_without_rows = pytest.mark.parametrize("has_rows", [True, False])
+
+
+@with_and_without_rows
+async def test_an_ordinary_import_gives_no_event(has_rows):
+    lot = imported_lot(2, has_rows=has_rows)
+    listener = await caught_up(lot)
+
+    lot.declare(9, tonnes=1)
+    assert await listener.read() == []
+    for step in ("release", "clear"):
+        lot.do(step, 9)
+        assert await listener.read() == []
+
+
+@with_and_without_rows
+@pytest.mark.parametrize("trucks", [(), (1,)])
+async def test_the_release_after_an_examination_without_a_kind_is_told(has_rows, trucks):
+    lot = imported_lot(2, has_rows=has_rows)
+    lot.declare(9, "control", tonnes=1)
+    if trucks:
+        lot.assign(9, *trucks)
+    for serial in range(10, 20):  # so that the first page of the log that is read lacks the examination
+        lot.declare(serial, "release", tonnes=0.1)
+    listener = await caught_up(lot)
+    assert listener.verdicts[lot.trucks[1]] == "not_yet"
+
+    lot.do("release", 9)
+    await listener.read()
+
+    assert listener.verdicts == dict.fromkeys(lot.trucks, "yes")
+
+
+@with_and_without_rows
+async def test_the_approval_of_a_refusing_procedure_is_told(has_rows):
+    lot = imported_lot(2, has_rows=has_rows)
+    lot.do("declare", 9, figures={"goods": [{"hs": "843351", "mass_g": T}]}, procedure="refusal")
+    listener = await caught_up(lot)
+
+    lot.do("release", 9)
+    await listener.read()
+
+    assert listener.verdicts == dict.fromkeys(lot.trucks, "not_yet")
+
+
+async def work_for(step, trucks, monkeypatch):
+    """Return how many entries, and how many whole records, a gateway fetches to follow one step in a lot."""
+    lot = imported_lot(trucks)
+    lot.declare(99, tonnes=1)
+    listener, query, fetched = await caught_up(lot), LocalPool._query, []
+
+    async def counting(pool, *request):
+        reply = await query(pool, *request)
+        keys = [each.key for each in getattr(reply, "records", ())]
+        fetched.extend(key for key in keys if key.startswith(("escort/", "declaration/")))
+        fetched.extend(getattr(reply, "entries", ()))
+        return reply
+
+    step(lot)
+    with monkeypatch.context() as patch:
+        patch.setattr(LocalPool, "_query", counting)
+        await listener.read()
+    return len(fetched)
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        lambda lot: lot.do("release", 99),
+        lambda lot: lot.post.do("declaration.note", CN, lot.ucr, {"kind": "remark", "note": "seen"}),
+    ],
+    ids=["an ordinary import", "a harmless note"],
+)
+async def test_a_larger_lot_costs_a_listener_no_more_records(step, monkeypatch):
+    assert await work_for(step, 16, monkeypatch) == await work_for(step, 8, monkeypatch) > 0
