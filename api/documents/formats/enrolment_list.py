@@ -175,12 +175,15 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
 
 
 def _destroyed_cells(cells: Mapping[str, Cell]) -> dict[str, Message]:
+    from comity._api.documents.formats.lost_letters import loss_in
     from comity._api.documents.formats.tabular.identifiers import read_identifier
 
     problems = {}
     for name, cell in cells.items():
         if cell.is_broken:
             problems[name] = Message("enrol_list.formula", text=f"{cell.text!r:.40}")
+        elif name == "description" and (loss := loss_in(cell.text, is_name=True)):
+            problems[name] = loss
         elif name in ("id", "post", "description"):
             try:
                 read_identifier(cell)

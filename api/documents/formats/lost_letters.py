@@ -18,7 +18,12 @@ _LOST_IN_NAME = re.compile(rf"{_LOST.pattern}|[^\W\d_]\?")
 _is_name = re.compile(r".*\.(consign(or|ee)|place|parties\[\d+]\.(?!contact).*|producer\.name)").fullmatch
 
 
+def loss_in(text: str, *, is_name: bool) -> Message | None:
+    is_lost = (_LOST_IN_NAME if is_name else _LOST).search(text)
+    return Message("import.lost_letters", text=f"{text:.60}") if is_lost else None
+
+
 def lost_letters(content: Mapping[str, Any]) -> Iterator[DraftProblem]:
     for path, text in texts_of(content, "content"):
-        if (_LOST_IN_NAME if _is_name(path) else _LOST).search(text):
-            yield DraftProblem(Message("import.lost_letters", text=f"{text:.60}"), path)
+        if loss := loss_in(text, is_name=bool(_is_name(path))):
+            yield DraftProblem(loss, path)

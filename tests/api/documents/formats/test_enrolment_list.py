@@ -120,3 +120,9 @@ def test_a_key_is_valid_to_the_end_of_the_official_day(before_end_ms, faulty):
     end_ms = int(datetime.datetime.fromisoformat("2027-12-31T23:59:59+05:00").timestamp()) * 1000
     settle_expiries(listed, 300, end_ms - before_end_ms)
     assert (listed[0].payload["valid_until_ms"], set(listed[0].problems)) == (end_ms, faulty)
+
+
+def test_a_name_that_has_lost_its_kazakh_letters_is_a_problem():
+    data = f"id,key,name\nkz/truck/a,{HEX},ТОО Астық\n".encode("windows-1251", "replace")
+    (listed,) = read_enrolment_list(data, encoding="windows-1251")
+    assert listed.problems["description"].code == "import.lost_letters"

@@ -50,6 +50,12 @@ def test_only_the_field_that_names_the_party_is_sealed():
     assert [each.get("description") for each in goods] == ["Wheat", None]
 
 
+def test_the_producer_stays_readable_with_a_warning():
+    given = draft({"consignor": "Ulgi Farm LLP", "goods": [ITEM | {"producer": {"name": "Ulgi Farm"}}]})
+    assert b"Ulgi Farm" in published(given)
+    assert "import.repeats_party" in [each.code for each in prepare(given, None).warnings]
+
+
 def test_a_file_equals_its_declaration_with_or_without_the_place():
     ours = draft(PLACE).payload["content"]
     elsewhere = ours | {"delivery_terms": {"code": "DAP", "place": "Tacheng"}}
