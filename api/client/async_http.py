@@ -1,6 +1,5 @@
 """`AsyncClient`: the asyncio HTTP client of a gateway. `api.client.http` states the guarantees of both clients."""
 
-import asyncio
 import random
 from copy import copy
 from types import TracebackType
@@ -73,4 +72,6 @@ class AsyncClient(AsyncOperations):
 
 
 async def _sleep(seconds: float) -> None:
+    import asyncio
+
     await asyncio.sleep(seconds)

@@ -8,7 +8,7 @@ bytes in it, raises `UntrueAnswer` (`api.client.responses`).
 The clients do not verify proofs; `comity.verify` does, offline. Without a proof, you trust the gateway about finality,
 the state of a record and the completeness of a list.
 
-Needs httpx and PyJWT (the extra `client`), but neither grpc nor fastapi. The requests of both clients are in
+Needs httpx (the extra `client`), but neither grpc nor fastapi. The requests of both clients are in
 `api.client.operations`.
 """
 

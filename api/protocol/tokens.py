@@ -24,16 +24,17 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-import jwt
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, EllipticCurvePublicKey, EllipticCurvePublicNumbers
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
-from jwt.algorithms import OKPAlgorithm, get_default_algorithms
 
 from comity._api.protocol.problems import Problem
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey
 from comity._ledger.binding import check_genesis_sha256, parse_genesis_sha256
+
+if TYPE_CHECKING:
+    import jwt
 
 TOKEN_MAX_BYTES = 2_048
 TOKEN_LIFETIME_MAX_S = 300
@@ -93,6 +94,8 @@ def _base64url(data: bytes) -> str:
 
 def parse_token(text: str) -> UnverifiedToken:
     """Parse a token's key id and issuer, without verifying it."""
+    import jwt
+
     if len(text) > TOKEN_MAX_BYTES:
         raise Problem("token_malformed", f"token is too long: at most {TOKEN_MAX_BYTES} bytes, got {len(text)}")
     if not _COMPACT.fullmatch(text):
@@ -116,6 +119,8 @@ def parse_token(text: str) -> UnverifiedToken:
 
 def verify_token(token: UnverifiedToken, key: PublicKey, *, audiences: Sequence[str], now_s: float) -> tuple[int, str]:
     """Verify a token's signature, audience and times. Return its expiry in Unix seconds, and its audience."""
+    import jwt
+
     try:
         # Times are checked below, because the clock is an argument and the lifetime must be limited.
         claims: dict[str, Any] = jwt.decode(
@@ -151,6 +156,9 @@ def verify_token(token: UnverifiedToken, key: PublicKey, *, audiences: Sequence[
 @cache
 def _accepted_names(alg: int) -> list[str]:
     """Return the accepted names of an algorithm, and register Ed25519 if PyJWT knows only EdDSA."""
+    import jwt
+    from jwt.algorithms import OKPAlgorithm, get_default_algorithms
+
     if alg == EDDSA and "Ed25519" not in get_default_algorithms():
         with suppress(ValueError):  # already registered
             jwt.register_algorithm("Ed25519", OKPAlgorithm())
@@ -159,6 +167,8 @@ def _accepted_names(alg: int) -> list[str]:
 
 def _bound_key(key: PublicKey, claimed_name: object) -> jwt.Key:
     """Bind a key to its own algorithm. The token chooses only among that algorithm's names."""
+    import jwt
+
     names = _accepted_names(key.alg)
     return jwt.Key.load(_jose_key(key), next((name for name in names if name == claimed_name), names[0]))
 

@@ -4,7 +4,6 @@ A system's resolver waits five seconds for a dead name server, at every look-up.
 outlives its caller. While it is slow, callers use the answer of a recent one.
 """
 
-import asyncio
 import ipaddress
 import os
 import socket
@@ -82,6 +81,8 @@ def _look_up(host: str, lookup: Future[list[str]]) -> None:
 
 async def resolve(host: str, timeout_s: float = LOOKUP_TIMEOUT_S) -> list[str]:
     """Return the addresses of a name, or an IP address itself. Raises `socket.gaierror`."""
+    import asyncio
+
     if is_ip_address(host):
         return [host]
     started: Future[list[str]] = Future()
@@ -105,6 +106,8 @@ async def resolve(host: str, timeout_s: float = LOOKUP_TIMEOUT_S) -> list[str]:
 
 async def connect_by_name[T](host: str, connect: Callable[[str], Awaitable[T]], timeout_s: float | None) -> T:
     """Call `connect` with the host's addresses until one works. `timeout_s` excludes the look-up. Raises OSError."""
+    import asyncio
+
     addresses = await resolve(host)
     limits_s = [_FIRST_ROUND_S, timeout_s] if len(addresses) > 1 else [timeout_s]
     failures: list[OSError] = []

@@ -12,9 +12,7 @@ of the sentence `Customs have lifted the hold that an alarm had placed on this t
 
 from typing import Final
 
-from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.registry.record import load_participant
 
 ALARM_PREFIX: Final = "alarm of "
 
@@ -38,6 +36,9 @@ def alarm_state_of(kind: str, seen: object, verdict: str | None) -> str | None:
 
 def may_record_lift(working: WorkingSet, signer_id: str, lifter_id: str) -> bool:
     """Return whether the signer of a note is an officer of the side that has lifted the hold."""
+    from comity._contracts.kernel.machine import OFFICER
+    from comity._contracts.registry.record import load_participant
+
     signer = load_participant(working, signer_id)
     lifter = load_participant(working, lifter_id)
     if signer is None or lifter is None:

@@ -18,7 +18,6 @@ Monthly figures, exported tables and audits have their periods in UTC, and refus
 import datetime
 from typing import NamedTuple
 
-from comity._contracts.queries import dwell
 from comity._ledger.errors import Misuse
 
 _SUMMER_TIME_MIN = 60
@@ -35,10 +34,14 @@ class DayRange(NamedTuple):
 
     @property
     def from_ms(self) -> int | None:
+        from comity._contracts.queries import dwell
+
         return None if self.first is None else dwell.day_start_ms(dwell.day_number(self.first), self.utc_offset_min)
 
     @property
     def until_ms(self) -> int | None:
+        from comity._contracts.queries import dwell
+
         return None if self.last is None else dwell.day_start_ms(dwell.day_number(self.last) + 1, self.last_offset_min)
 
 
@@ -65,6 +68,8 @@ def _not_a_day(name: str, bound: datetime.datetime) -> Misuse:
 
 
 def _offset_min(bound: datetime.datetime) -> int:
+    from comity._contracts.queries import dwell
+
     minutes, rest = divmod(bound.utcoffset() or datetime.timedelta(), datetime.timedelta(minutes=1))
     if rest or not dwell.MIN_UTC_OFFSET_MIN <= minutes <= dwell.MAX_UTC_OFFSET_MIN:
         raise Misuse(f"from, to: expected an offset from -12:00 to +14:00, got {bound.isoformat()}")

@@ -6,10 +6,12 @@ trip has not ended until it is discharged. If an ending is undone, the trip can 
 """
 
 import re
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from comity._contracts.escort.record import DISCHARGED, REFUSED, Movement
 from comity._ledger.statement import Statement
+
+if TYPE_CHECKING:
+    from comity._contracts.escort.record import Movement
 
 # The kinds by which a listener asks for endings, or for the verdicts of ended trips. No statement has them, and
 # `escort.*` does not select them.
@@ -17,6 +19,8 @@ ENDED, VERDICT = "escort.ended", "escort.verdict"
 
 
 def has_ended(state: str | None) -> bool:
+    from comity._contracts.escort.record import DISCHARGED, REFUSED
+
     return state in (DISCHARGED, REFUSED)
 
 

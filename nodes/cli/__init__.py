@@ -12,13 +12,14 @@ import errno
 import importlib
 import importlib.util
 import os
+import sys
 import traceback
 import warnings
 from typing import Any, Final, NoReturn
 
 import click
 
-from comity._nodes.cli.command_table import COMMAND_GROUPS, COMMANDS, FIRST_COMMANDS
+from comity._nodes.cli.command_table import COMMAND_GROUPS, COMMANDS, FIRST_COMMANDS, LISTS
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.contexts.option import ContextOption, add_context_option
 from comity._nodes.cli.garbage_collection import defer_first_collection, skip_final_collection
@@ -101,6 +102,13 @@ _SYSTEM_ERRNOS: Final = (
 )
 
 
+def _completed(command: click.Command, name: str) -> click.Command:
+    refuse_repeated_options(command)
+    add_context_option(command, name)
+    add_examples(command, name)
+    return command
+
+
 class _LazyGroup(OrderedGroup):
     """A group whose commands are imported when they are called."""
 
@@ -114,10 +122,13 @@ class _LazyGroup(OrderedGroup):
         command = getattr(importlib.import_module(module), attribute)
         if not isinstance(command, click.Command):
             raise TypeError(f"{module}.{attribute} is not a command")
-        refuse_repeated_options(command)
-        add_context_option(command, name)
-        add_examples(command, name)
-        return command
+        return _completed(command, name)
+
+    def resolve_command(self, ctx: click.Context, args: list[str]) -> Any:
+        if attribute := LISTS.get((args[0], "".join(args[1:2]))):
+            command = getattr(importlib.import_module(f"{__name__}.questions.lists"), attribute)
+            return args[0], _completed(OrderedGroup(args[0], [command]), args[0]), args[1:]
+        return super().resolve_command(ctx, args)
 
     def invoke(self, ctx: click.Context) -> Any:
         from comity._api.runtime.failures import ProcedureError, RefusedError, UsageError
@@ -199,6 +210,8 @@ def main() -> None:
     # gRPC's own resolver never finds a name with only an IPv6 address once the first name server is dead. With the
     # system's, all connections of a program also see the same addresses.
     os.environ.setdefault("GRPC_DNS_RESOLVER", "native")
+    # httpx would load its own command line, with Rich and Pygments. It carries on without, as when they are missing.
+    sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]
     defer_first_collection()
     skip_final_collection()
     warnings.showwarning = _show_warning

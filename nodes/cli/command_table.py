@@ -131,3 +131,14 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
 }
 
 COMMANDS: Final = {name: entry for group in COMMAND_GROUPS.values() for name, entry in group.items()}
+
+# These subcommands are loaded alone, because their groups build the others from every contract's rules.
+LISTS: Final = {
+    ("declaration", "list"): "declarations",
+    ("equipment", "list"): "equipment",
+    ("movement", "holds"): "holds",
+    ("movement", "list"): "movements",
+    ("movement", "requests"): "requests",
+    ("participant", "list"): "participants",
+    ("weather", "list"): "weather",
+}

@@ -1,11 +1,10 @@
 """Names the commands for the events that a record waits for or allows, as the help lists them."""
 
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from comity._contracts.escort.special_cases import GENERAL_FORMS
-from comity._contracts.event_traits import events_with
-from comity._contracts.kernel.listing import EVENT_QUALIFIERS, TASK_REASONS, Task
+if TYPE_CHECKING:
+    from comity._contracts.kernel.listing import Task
 
 GROUPS = {"escort": "movement", "trip": "movement", "registry": "participant"}
 _OTHER_NAMES = {
@@ -15,17 +14,20 @@ _OTHER_NAMES = {
     "document.withdraw_recognition": "withdraw",
 }
 _RECALL_CODES = ("recall_open", "recall_interrupted", "recall_adverse", "recall_unacknowledged")
-_STEPS_STOPPED_BY_HOLD = events_with("held")
 
 
 def read_task(task: Mapping[str, Any]) -> Task:
     """Read a task of a record's description."""
+    from comity._contracts.kernel.listing import Task
+
     fields = {name: task[name] for name in ("reason", "code", "about", "detail")}
     return Task(task["event"], task["by"], (), events=tuple(task["events"]), **fields)
 
 
 def verbs(described: Mapping[str, Any], events: Iterable[str]) -> list[str]:
     """Return the subcommands that sign these events. `described` is the gateway's view of the record."""
+    from comity._contracts.escort.special_cases import GENERAL_FORMS
+
     contract, found = described["contract"], []
     for event in events:
         kind = f"{contract}.{event}"
@@ -49,10 +51,13 @@ def _command(contract: str, verb: str) -> str:
 
 def task_text(described: Mapping[str, Any], listed: Mapping[str, Any], *, is_whole: bool = False) -> str:
     """Word a task by its subcommands or, if `is_whole`, by commands that begin with `comity`."""
+    from comity._contracts.event_traits import events_with
+    from comity._contracts.kernel.listing import EVENT_QUALIFIERS, TASK_REASONS
+
     task = read_task(listed)
     hold = described.get("hold")
     is_own_side = hold and (listed.get("mine") or task.by == hold["authority"])
-    if is_own_side and task.events[0] in _STEPS_STOPPED_BY_HOLD:
+    if is_own_side and task.events[0] in events_with("held"):
         return "nothing until an officer lifts the hold, with `comity movement resume`"
     if task.code in _RECALL_CODES:
         advice = TASK_REASONS[task.code].removeprefix("recall {about}: ").format(detail=task.detail)

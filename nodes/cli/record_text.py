@@ -5,15 +5,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any
 
-from comity._api.documents.assessment_text import ORDINARY_PLACES, remark_text
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages.formatting import word
-from comity._contracts.declaration.import_procedures import import_state_text
-from comity._contracts.declaration.procedure_marks import procedure_in
-from comity._contracts.escort.alarms import alarm_source, alarm_state, alarm_state_of
-from comity._contracts.escort.timeline import FINDING_KINDS
-from comity._contracts.verdict.remark import Remark, Severity
-from comity._contracts.verdict.table import TOPICS
 from comity._nodes.cli.next_commands import read_task, task_text
 from comity._nodes.cli.text import kilograms, local_time
 
@@ -54,11 +47,16 @@ def _label(name: str) -> str:
 
 def cause_text(cause: str) -> str:
     """Word what stops a truck, which is the kind of a finding, an incident's code or a state."""
+    from comity._contracts.escort.timeline import FINDING_KINDS
+    from comity._contracts.verdict.table import TOPICS
+
     return FINDING_KINDS.get(cause) or word("en", TOPICS["incident"].words, cause)
 
 
 def stop_text(record: View) -> str:
     """Word what stops the truck of a record. An open alarm comes before anything else."""
+    from comity._contracts.escort.alarms import alarm_source
+
     if any(each["open"] and alarm_source(each["kind"], each["seen"]) for each in record.get("finding_details", ())):
         return "alarm"
     cause = record.get("summary", {}).get("stopped_by")
@@ -79,6 +77,9 @@ def stopped_text(trip: View) -> str:
 
 def outcome_text(trip: View) -> str:
     """Say where the goods of a list's truck are, unless that is ordinary, or else the worst on its record."""
+    from comity._api.documents.assessment_text import ORDINARY_PLACES
+    from comity._contracts.verdict.remark import Severity
+
     masses_g, worst = trip.get("masses_g") or {}, trip.get("adverse")
     if not ORDINARY_PLACES.issuperset(masses_g):
         return _masses(masses_g)
@@ -139,6 +140,11 @@ def _masses(masses_g: Mapping[str, int]) -> str:
 
 
 def _adverse(fact: View) -> str:
+    from comity._api.documents.assessment_text import remark_text
+    from comity._contracts.escort.alarms import alarm_state_of
+    from comity._contracts.verdict.remark import Remark, Severity
+    from comity._contracts.verdict.table import TOPICS
+
     if fact["topic"] not in TOPICS:  # from a later release
         return fields_text(fact)
     alarm = fact.get("alarm") or alarm_state_of(fact["value"], fact.get("seen"), fact.get("answer"))
@@ -148,6 +154,8 @@ def _adverse(fact: View) -> str:
 
 
 def _finding(each: View) -> str:
+    from comity._contracts.escort.alarms import alarm_source, alarm_state
+
     if source := alarm_source(each["kind"], each["seen"]):
         return (
             f"alarm, {source} (open, for {each['authority']})"
@@ -202,6 +210,9 @@ def _content(content: View) -> _Facts:
 
 
 def _declaration(record: View) -> _Facts:
+    from comity._contracts.declaration.import_procedures import import_state_text
+    from comity._contracts.declaration.procedure_marks import procedure_in
+
     yield "version", str(record["version"])
     yield from ((name, record[name]) for name in ("declarant", "carrier"))
     yield "numbers", ", ".join(f"{country} {number}" for country, number in record["numbers"].items() if number)

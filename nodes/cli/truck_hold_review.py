@@ -6,8 +6,6 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._api.protocol.lanes import MAX_REASON_CHARS
-from comity._contracts.kernel.note_roles import lifting_note
 from comity._ledger.safe_text import printable_line
 from comity._nodes.cli.text import local_time
 
@@ -129,6 +127,8 @@ def _is_interactive() -> bool:
 
 def reviewed_reason(lines: Iterable[str], reason: str) -> str:
     """Show what will be lifted. A person must give a reason and confirm, but released scripts cannot."""
+    from comity._api.protocol.lanes import MAX_REASON_CHARS
+
     for line in lines:
         click.echo(printable_line(line), err=True)
     while _is_interactive() and not reason.strip():
@@ -240,5 +240,7 @@ def sign_notes(session: Session, tasks: Iterable[Row]) -> None:
 
 
 def _sign_note(session: Session, task: Row) -> None:
+    from comity._contracts.kernel.note_roles import lifting_note
+
     receipt = session.sign("escort.note", task["movement"], lifting_note(task["by"]))
     click.echo(f"{task['movement']}: the lift is recorded (entry {receipt.index})", err=True)

@@ -3,7 +3,7 @@
 A typing error never falls back to a default: an unknown key, a missing key or a value of the wrong type raises a
 `ConfigError` that names the file, the line and the key.
 
-`contexts` stores the command line's saved settings, and `founding_parameters` has the values of a new network.
+`founding_parameters` has the values of a new network.
 """
 
 from comity._nodes.config.gateway import load_gateway_config as load_gateway_config

@@ -21,8 +21,8 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.keys.loader import private_key
 from comity._ledger.paths import descendants, exists, is_dir, is_file
 from comity._nodes.config import ConfigError
-from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.config.founding_parameters import with_recommended_values
+from comity._nodes.contexts import Context, ContextFolder
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.contexts import first_of_each_role

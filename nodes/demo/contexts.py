@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from comity._ledger.paths import exists
-from comity._nodes.config.contexts import Context, ContextFolder
+from comity._nodes.contexts import Context, ContextFolder
 from comity._nodes.demo.authoring.scenario import Participant, Scenario
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.traffic import spare_trucks

@@ -148,7 +148,7 @@ INTERNAL = """
     api.protocol.validator_service nodes.archives.* nodes.cli.declarations.inbound
     api.client.files.documents api.documents.attachments.tracks
     nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
-    nodes.config.contexts nodes.demo.* nodes.validator.execution.* nodes.validator.finality.*
+    nodes.contexts nodes.demo.* nodes.validator.execution.* nodes.validator.finality.*
     nodes.validator.indexes.*
     nodes.validator.intake.* nodes.validator.membership.* nodes.validator.monitoring.* nodes.validator.ordering.*
     nodes.validator.peer_messages nodes.validator.statesync.* nodes.validator.storage.* nodes.validator.transport.*

@@ -3,7 +3,6 @@
 With a blocking client nothing ever suspends, so `run_blocking` runs such a coroutine without an event loop.
 """
 
-import asyncio
 import contextvars
 import errno
 import inspect
@@ -15,9 +14,12 @@ from collections.abc import Callable, Coroutine
 from concurrent.futures import Future, wait
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from comity._api.client.errors import Unreachable
+
+if TYPE_CHECKING:
+    import asyncio
 
 type Job[T] = Callable[[], Coroutine[Any, Any, T]]
 Runner = Callable[[Coroutine[Any, Any, Any]], Any]
@@ -159,6 +161,7 @@ class AsyncRuntime:
     """Does the same with tasks of the running event loop."""
 
     def __init__(self) -> None:
+
         self.version = 0
         self._waiters: set[asyncio.Future[None]] = set()
         self._tasks: set[asyncio.Task[None]] = set()
@@ -175,6 +178,8 @@ class AsyncRuntime:
     @staticmethod
     async def blocking[T](work: Callable[[Runner], T]) -> T:
         """Run it in a thread of its own. In the default executor, it would hold up the name look-ups that it needs."""
+        import asyncio
+
         loop = asyncio.get_running_loop()
         outcome: Future[T] = Future()
         request: Future[Any] = Future()
@@ -204,10 +209,14 @@ class AsyncRuntime:
             request.cancel()
 
     def now_s(self) -> float:
+        import asyncio
+
         return asyncio.get_running_loop().time()
 
     def spawn(self, job: Job[None], ended: Callable[[], None]) -> None:
         """Start a task. Raises RuntimeError outside an event loop."""
+        import asyncio
+
         task = asyncio.get_running_loop().create_task(job(), name="comity sender")
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
@@ -219,6 +228,8 @@ class AsyncRuntime:
             self._waiters.pop().set_result(None)
 
     async def wait(self, version: int, limit_s: float) -> None:
+        import asyncio
+
         if self.version != version or limit_s <= 0:
             await asyncio.sleep(0)
             return
@@ -230,9 +241,13 @@ class AsyncRuntime:
             self._waiters.discard(waiter)
 
     async def sleep(self, seconds: float) -> None:
+        import asyncio
+
         await asyncio.sleep(seconds)
 
     async def within(self, limit_s: float, call: Callable[[], Any]) -> Any:
+        import asyncio
+
         try:
             async with asyncio.timeout(limit_s):
                 return await call()
@@ -240,6 +255,8 @@ class AsyncRuntime:
             raise TimedOut(f"no answer within {limit_s:.3g} s") from error
 
     async def stop(self) -> None:
+        import asyncio
+
         self.notify()
         for task in self._tasks:
             task.cancel()

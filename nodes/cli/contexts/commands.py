@@ -18,7 +18,7 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.text import table
-from comity._nodes.config.contexts import NAME_VARIABLE, Context
+from comity._nodes.contexts import NAME_VARIABLE, Context
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 _name = click.argument("name", shell_complete=complete_name)

@@ -13,7 +13,7 @@ import click
 
 from comity._nodes.cli.contexts.folder import user_contexts
 from comity._nodes.cli.contexts.names import NAMED, USED, VARIABLES
-from comity._nodes.config.contexts import Context
+from comity._nodes.contexts import Context
 
 _GATEWAY, _POLICY = ("--gateway",), ("--policy",)
 _ONLINE = ("--gateway", "--as", "--key")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from comity._nodes.config.contexts import FOLDER_VARIABLE, ContextFolder
+from comity._nodes.contexts import FOLDER_VARIABLE, ContextFolder
 
 
 def user_contexts() -> ContextFolder:

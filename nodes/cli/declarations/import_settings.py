@@ -23,7 +23,7 @@ from comity._nodes.cli.contexts.names import NAMED, VARIABLES
 from comity._nodes.cli.keys import KEY
 from comity._nodes.cli.ledger import held_ledger, hold_ledger
 from comity._nodes.cli.offline import stop
-from comity._nodes.config.contexts import FOLDER_VARIABLE, NAME_VARIABLE, is_saved
+from comity._nodes.contexts import FOLDER_VARIABLE, NAME_VARIABLE, is_saved
 from comity._nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 # The command's argument for each key of the file.

@@ -51,8 +51,8 @@ from comity._contracts.release_history import current_release
 from comity._ledger.paths import exists, is_dir, is_vacant, matching, read_if_present
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
-from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program
+from comity._nodes.contexts import Context, ContextFolder
 from comity._nodes.setup.installation import certificate_trust, delivered, gateways, machine_folders, programs
 from comity._nodes.setup.installation.changes import Changes, files_in
 from comity._nodes.setup.installation.enrolments import REASON, Draft, Enrolment, LedgerView

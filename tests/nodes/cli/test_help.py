@@ -10,12 +10,14 @@ import click
 import pytest
 from click.shell_completion import BashComplete
 
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.verdict.next_steps import _NEXT
 from comity._nodes.cli import comity, units
-from comity._nodes.cli.command_table import FIRST_COMMANDS
+from comity._nodes.cli.command_table import FIRST_COMMANDS, LISTS
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.help.suggestions import _TASKS
 from comity._nodes.cli.next_commands import verbs
+from comity._nodes.cli.questions.lists import movements
 from comity._nodes.cli.text import local_time
 from tests.support.commands import run_command
 
@@ -54,6 +56,31 @@ def test_the_help_imports_no_command():
     program = "from comity._nodes.cli import comity; comity(['-h'], standalone_mode=False); print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", f"import sys; {program}"], text=True).split()
     assert not {"comity._ledger", "comity._contracts", "comity._api"} & set(loaded)
+
+
+@pytest.mark.parametrize("words", [("queue",), *LISTS], ids=" ".join)
+def test_the_help_of_a_list_imports_no_contract_and_is_that_of_its_group(words):
+    program = f"from comity._nodes.cli import comity; comity({[*words, '-h']}, standalone_mode=False)"
+    script = f"import sys; {program}; print(*sys.modules)"
+    printed = subprocess.check_output([sys.executable, "-c", script], text=True).split()
+    command = comity
+    for word in words:
+        command = command.get_command(click.Context(command), word)
+
+    assert "comity._contracts" not in printed
+    assert {each.opts[0] for each in command.params} <= {word.rstrip(",") for word in printed}
+    assert " ".join(command.help.split()[:6]) in " ".join(printed)
+
+
+def test_the_blocking_client_imports_no_rules_and_no_event_loop():
+    script = "import sys, comity._api.client.http, comity._nodes.contexts; print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", script], text=True).split()
+    assert not {"asyncio", "jwt", "comity._contracts.kernel.machine", "comity._nodes.config"} & set(loaded)
+
+
+def test_the_list_of_movements_offers_the_contracts_states():
+    (option,) = (each for each in movements.params if each.name == "state")
+    assert list(option.type.choices) == [state for each in CONTRACTS["escort", 3].machines for state in each.states]
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.config import load_gateway_config
-from comity._nodes.config.contexts import ContextFolder
+from comity._nodes.contexts import ContextFolder
 from comity._nodes.setup.provisioning.founding import parse_part_text
 from comity._nodes.setup.upgrade_settings import changes_in_files
 from tests.nodes.setup.installation.desk_support import FILE, MACHINES, apply, contents
