@@ -68,7 +68,9 @@ def test_the_help_of_a_list_imports_no_contract_and_is_that_of_its_group(words):
         command = command.get_command(click.Context(command), word)
 
     assert "comity._contracts" not in printed
-    assert {each.opts[0] for each in command.params} <= {word.rstrip(",") for word in printed}
+    assert {each.opts[0] for each in command.params if isinstance(each, click.Option)} <= {
+        word.rstrip(",") for word in printed
+    }
     assert " ".join(command.help.split()[:6]) in " ".join(printed)
 
 
