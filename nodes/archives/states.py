@@ -9,6 +9,7 @@ from comity._api.runtime.failures import RefusedError, UnavailableError, UsageEr
 from comity._api.runtime.progress import Feedback, Progress
 from comity._contracts.audit import replay
 from comity._ledger.archive.proofs import ArchiveFolder
+from comity._ledger.archive.reader import VerifiedLog
 from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity._ledger.audit.periods.export import due_month_end, export_states, month_ends, open_segments, proven_record
 from comity._ledger.audit.periods.states import KeptStates, WrongState
@@ -51,11 +52,15 @@ def make_states(
         kept.folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
         if present := max(set(sizes).intersection(kept.sizes()), default=0):
             kept.verify(present, records[present])  # it rests on the increments before it
-        if damage := (segments := open_segments(kept, log)).damage():
-            feedback.tell(f"warning: {damage}: the states of the segments are made again")
-            segments.discard()
+        _discard_damaged_segments(kept, log, feedback.tell)
         added = export_states(directory, policy, replay.ContractReplay(), kept, sizes, progress)
         return [StateFile.of(kept, size, records[size]) for size in added] if sizes else None
+
+
+def _discard_damaged_segments(kept: KeptStates, log: VerifiedLog, tell: Callable[[str], None]) -> None:
+    if damage := (segments := open_segments(kept, log)).damage():
+        tell(f"warning: {damage}: the states of the segments are made again")
+        segments.discard()
 
 
 def verify_states(directory: Path, policy: Policy, kept: KeptStates) -> list[StateFile]:
@@ -90,7 +95,8 @@ def add_due_state(
     """Add the next finished month, or all of them, to ARCHIVE.states, if that folder exists or `create` is set.
 
     A program that runs again soon takes one month at a time, so that it returns to fetching. A failure is only a
-    warning: the archive is complete without its states. Each run also checks one older state's file, chosen at random.
+    warning: the archive is complete without its states. Each run also checks every segment, and one month's state at
+    random.
     """
     kept = states_of(directory, None)
     if not create and not is_dir(kept.folder):
@@ -98,6 +104,7 @@ def add_due_state(
     try:
         parsed = parse_policy(policy)
         log, _ = verified_log(directory, parsed)
+        _discard_damaged_segments(kept, log, tell)
         if due := due_month_end(kept, log):
             sizes = [due, *month_ends(log, due)] if all_months else [due]
             for size in export_states(directory, parsed, replay.ContractReplay(), kept, sizes, progress):

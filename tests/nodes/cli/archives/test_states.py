@@ -144,6 +144,20 @@ def test_the_state_commands_find_and_repair_a_damaged_segment(pattern):
     assert contents(STATES) == complete
 
 
+@pytest.mark.parametrize("pattern", ["states", "*.state"])
+@pytest.mark.parametrize("folder", [STATES, BACKUP], ids=["its own", "a fetched one"])
+def test_a_mirror_warns_of_a_truncated_segment_and_makes_it_again(folder, pattern, capsys):
+    state("export", "--states", folder)
+    complete = contents(folder)
+    edit(next(folder.glob(pattern)), lambda data: data[:-10])
+
+    fetch()
+    add_due_state(Path("archive"), POLICY, TERMINAL.tell, all_months=True)
+
+    assert "the states of the segments are made again" in capsys.readouterr().err
+    assert contents(STATES) == complete
+
+
 def test_a_mirror_makes_a_missing_segment_again():
     state("export")
     complete = contents(STATES)
