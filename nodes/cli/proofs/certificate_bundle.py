@@ -1,12 +1,16 @@
 """Verifies each file in a gateway's ZIP file of crossing certificates, without unpacking it."""
 
 import zlib
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from os import SEEK_END
 from pathlib import Path
+from struct import Struct
 from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile
 
 import click
 
+from comity._api.messages.formatting import translate
 from comity._contracts.proofs.file_verifier import KINDS, verify_file
 from comity._contracts.proofs.verifier_types import CheckList, Context, Verification
 from comity._ledger.paths import is_file
@@ -17,9 +21,11 @@ _INDEX, _MISSING = "index.csv", "missing.txt"
 # One more than any verifiable file may have, so that a larger one is refused for its size.
 _READ_BYTES = max(kind.max_bytes for kind in KINDS) + 1
 _SHOWN_CHARS = 2000
+_END = Struct("<4s6xH10x")
 
 
 def is_bundle(file: Path) -> bool:
+    """Exit if the file begins as a ZIP file but cannot be read as one, because that says nothing about its members."""
     if not is_file(file):  # a pipe can be read only once
         return False
     try:
@@ -28,9 +34,16 @@ def is_bundle(file: Path) -> bool:
             if opened.read(2) != b"PK":
                 return False
             names = ZipFile(opened).namelist()
+            # `zipfile` ignores the count at the end, and a damaged length in the directory hides the later members.
+            opened.seek(-_END.size, SEEK_END)
+            mark, count = _END.unpack(opened.read())
+            if mark == b"PK\x05\x06" and count not in (len(names), 0xFFFF):
+                raise BadZipFile
             return set(names) <= {_INDEX} or any(name.endswith(".crossing") or name == _MISSING for name in names)
-    except OSError, BadZipFile:
+    except OSError:
         return False
+    except BadZipFile, NotImplementedError, UnicodeDecodeError:
+        stop(f"{str(file)!r} is an incomplete or damaged ZIP file. Download it again", EXIT_UNAVAILABLE)
 
 
 def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verification]]:
@@ -50,9 +63,16 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
             try:
                 with bundle.open(member) as opened:
                     data = opened.read(_READ_BYTES)
-            except (BadZipFile, zlib.error, EOFError, RuntimeError) as error:  # the last is for a password
+            except (BadZipFile, zlib.error, EOFError, OSError, ValueError, RuntimeError) as error:  # or a password
                 stop(f"{str(shown)!r} cannot be read: {error}. Download the file again", EXIT_UNAVAILABLE)
             yield shown, _verify_member(member.filename, data, context)
+
+
+def total_line(file: Path, members: Sequence[Verification], language: str) -> str:
+    """Count a ZIP file's members by their verdicts."""
+    counts = Counter(each.assessment.in_order if each.holds else "invalid" for each in members)
+    numbers = {name: counts.pop(name, 0) for name in ("yes", "no", "invalid")}
+    return translate(language, "bundle.total", file=str(file), all=len(members), open=counts.total(), **numbers)
 
 
 def _verify_member(name: str, data: bytes, context: Context) -> Verification:

@@ -104,6 +104,7 @@ def verify(
     A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence, or a gateway's ZIP file
     of certificates. The command prints the three answers with their remarks, what the file is about, and each check
     that fails. Only --against uses a network. A ZIP file can lack a trip, because its sender chooses the files.
+    It ends with a total, and only --verbose prints those of its certificates that are in order.
 
     Of a PDF, only the attached proof is verified. Compare its page with the proven boxes that are printed here.
 
@@ -138,7 +139,7 @@ def verify(
     if max_age_s is not None:
         for _, each in found:
             _refuse_old_answers(each, at_s - max_age_s)
-    report(found, as_json, required, verbose=bool(verbose), language=language)
+    report(found, as_json, required, verbose=bool(verbose), language=language, named=files)
 
 
 def _verify_all(file: Path, statement_path: Path | None, context: Context) -> Iterable[tuple[Path, Verification]]:
@@ -200,18 +201,26 @@ def report(
     *,
     verbose: bool = True,
     language: str = "en",
+    named: Sequence[Path] = (),
 ) -> None:
-    """Print the verification results. Exit with 0 only if all checks pass and each file is as `--require` asks."""
+    """Print the verification results. Exit with 0 only if all checks pass and each file is as `--require` asks.
+
+    A result below one of the `named` files is that of a ZIP file's member.
+    """
     from comity._api.messages.formatting import translate
     from comity._contracts.proofs.file_verifier import all_not_checked
+    from comity._nodes.cli.proofs.certificate_bundle import total_line
 
+    bundles = {path: members for path in named if (members := [each for file, each in found if path in file.parents])}
     not_checked = all_not_checked([each for _, each in found])
     if as_json:
         proofs = [_as_json(file, each, language) for file, each in found]
         click.echo(json.dumps({"proofs": proofs, "not_checked": not_checked}, indent=2))
     else:
         for file, each in found:
-            _print(file, each, language, verbose=verbose)
+            is_good = each.holds and each.assessment.in_order == "yes" and not any(_shortfalls(each, required))
+            if verbose or not is_good or bundles.keys().isdisjoint(file.parents):
+                _print(file, each, language, verbose=verbose)
         if not not_checked:
             click.echo("not checked: the file is not in any known format")
         elif verbose:
@@ -227,6 +236,8 @@ def report(
     unmet = [(file, shortfall) for file, each in found for shortfall in _shortfalls(each, required)]
     for file, shortfall in unmet:
         click.echo(f"{escape_controls(str(file))}: {shortfall}", err=True)
+    for path, members in () if as_json else bundles.items():
+        click.echo(escape_controls(total_line(path, members, language)))
     unverified = [each.assessment for _, each in found if not each.holds]
     if not all(each.later_format for each in unverified) or not all(each == _STALE for _, each in unmet):
         raise SystemExit(EXIT_FAILED)

@@ -108,7 +108,7 @@ def test_an_archive_is_referred_to_the_audit(verify, tmp_path):
 @pytest.mark.parametrize(
     ("members", "status", "printed"),
     [
-        ({"index.csv": b"MRN"}, 0, ".crossing: crossing"),
+        ({"index.csv": b"MRN"}, 0, "files: 1; in order: 1; not in order: 0"),
         ({"no/{no}.crossing": "no"}, 1, ".crossing: is not shown to be in order"),
         ({"26KZ1.crossing": "yes"}, 1, "expected the certificate of 26KZ1"),
         ({"missing.txt": b"26KZ1: no validator answers"}, 1, "26KZ1: no validator answers"),
@@ -126,6 +126,53 @@ def test_a_zip_file_is_as_good_as_its_worst_file(verify, tmp_path, members, stat
 
     assert result.exit_code == status
     assert printed in result.stdout + result.stderr
+
+
+def pack_month(folder, compression=zipfile.ZIP_DEFLATED):
+    """Return a ZIP file with a certificate of each verdict, and the names of its members."""
+    names = {answer: f"{answer}/{parse_certificate((folder / answer).read_bytes()).mrn}.crossing" for answer in SCRIPTS}
+    with zipfile.ZipFile(folder / "month.zip", "w", compression) as packed:
+        for answer, name in names.items():
+            packed.write(folder / answer, name)
+        packed.writestr("other.txt", "1")
+    return folder / "month.zip", names
+
+
+def test_a_zip_file_lists_only_what_is_not_in_order_and_ends_with_a_total(verify, tmp_path):
+    file, names = pack_month(tmp_path)
+
+    brief, verbose = verify("month.zip yes").stdout, verify("month.zip", "--verbose").stdout
+
+    assert [answer for answer, name in names.items() if f"{name}: crossing" in brief] == ["no", "not_yet"]
+    assert f"{tmp_path / 'yes'}: crossing" in brief
+    assert brief.endswith(
+        f"{file}: files: 4; in order: 1; not in order: 1; not yet, or not shown: 1; not verified: 1\n"
+    )
+    assert f"{names['yes']}: crossing" in verbose
+    assert len(json.loads(verify("month.zip", "--json").stdout)["proofs"]) == 4
+
+
+@pytest.mark.parametrize("kept_bytes", [2, 500, -1])
+def test_a_zip_file_whose_download_broke_off_is_to_be_downloaded_again(verify, tmp_path, kept_bytes):
+    file, _ = pack_month(tmp_path)
+    file.write_bytes(file.read_bytes()[:kept_bytes])
+
+    result = verify("month.zip")
+
+    assert (result.exit_code, "Download it again" in result.stderr, "audit" in result.output) == (3, True, False)
+
+
+@pytest.mark.parametrize("compression", [zipfile.ZIP_DEFLATED, zipfile.ZIP_LZMA])
+def test_no_damaged_byte_of_a_zip_files_directory_or_first_member_looks_like_a_bug_or_good_news(
+    verify, tmp_path, compression
+):
+    file, _ = pack_month(tmp_path, compression)
+    whole = file.read_bytes()
+    directory = whole.index(b"PK\x01\x02")
+
+    for place in (*range(2, 90, 3), *range(directory, directory + 50), *range(len(whole) - 22, len(whole))):
+        file.write_bytes(whole[:place] + bytes([whole[place] ^ 0xFF]) + whole[place + 1 :])
+        assert isinstance(verify("month.zip").exception, SystemExit), place
 
 
 def test_a_zip_file_without_certificates_is_no_good_news(verify, tmp_path):
