@@ -49,6 +49,7 @@ from comity._api.client.responses import (
     check_status_proof_subject,
     check_transparent_statement_id,
     json_object,
+    meant_key,
     member,
     record_of,
     statement_record_of,
@@ -57,7 +58,7 @@ from comity._api.client.sender.runtime import check_deadline
 from comity._api.documents.attachments.documents import Document
 from comity._api.protocol.payload_json import HEX_FIELD
 from comity._api.runtime.name_lookup import reason_of
-from comity._contracts.equipment.subjects import escape_plate, ledger_subject
+from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.queries.endings import ENDED, VERDICT
 from comity._ledger.errors import Misuse
 
@@ -280,7 +281,7 @@ class AsyncOperations:
 
     async def _record(self, collection: str, contract: str, subject: str) -> dict[str, Any]:
         document = await self._query(f"/v1/{collection}/{segment(subject)}")
-        return record_of(document, f"{contract}/{ledger_subject(contract, subject)}")
+        return record_of(document, meant_key(document, contract, subject))
 
     def movements(self, *, state: str = "", carrier: str = "", page_items: int = 100) -> AsyncIterator[dict[str, Any]]:
         """Iterate over the movements that the caller may see, optionally filtered by `state` and `carrier`.

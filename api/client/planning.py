@@ -6,11 +6,13 @@ from collections.abc import Callable, Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from comity._api.client.errors import ClientError
-from comity._api.protocol.planning import implied_containers, requested_fields
+from comity._api.client.errors import ClientError, NotFound
+from comity._api.protocol.planning import implied_containers, requested_fields, with_yards
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.kernel.corridor import Corridor, Post
 from comity._contracts.kernel.identifiers import iso6346_check_digit
+from comity._contracts.kernel.machine import TERMINAL
+from comity._contracts.kernel.trip_references import request_id
 from comity._contracts.queries.endings import has_ended
 
 if TYPE_CHECKING:
@@ -55,6 +57,14 @@ def open_trip_warning(client: Client, vehicle: str, queued: Sequence[str] = ()) 
     return trips and f"{vehicle} already has an open trip: {trips}"
 
 
+def find_request(client: Client, carrier: str, reference: str) -> str:
+    """Return the id of the request with this reference, or the one that a new request of this carrier would get."""
+    try:
+        return str(client.record("trip", reference)["record"]["subject"])
+    except NotFound:
+        return request_id(carrier, reference)
+
+
 def corridor_in_force(client: Any) -> Corridor:
     return corridor_of({each["name"]: each["value"] for each in client.parameters()["parameters"]})
 
@@ -81,8 +91,9 @@ def complete_movement(client: Client, participant: str, read: RecordReader, even
     corridor = corridor_in_force(client)
     for name in payload.keys() & POSTS:
         payload[name] = place_of_post(corridor, payload[name], name)  # one post may decide the other
+    yards: Sequence[str] = ()
     if event == "plan":
-        _complete_load(read, payload)
+        yards = _complete_load(read, payload)
         _choose_posts(client, participant, corridor, payload)
     for name in payload.keys() & POSTS:
         payload[name] = place_of_post(corridor, payload[name], name)
@@ -94,6 +105,8 @@ def complete_movement(client: Client, participant: str, read: RecordReader, even
         route = {"route": route["route"]} if route else {}
     elif payload.get("empty"):
         route.pop("limit_to_destination_s", None)  # an empty vehicle's journey ends at the border
+    if yards and "route" not in payload:
+        route["route"] = with_yards(route.get("route", ()), payload["exit_post"], _places_of_yards(client, yards))
     payload.update(route | payload)
     if event == "plan":
         payload.setdefault("route", [])
@@ -118,10 +131,20 @@ def _choose_posts(client: Client, participant: str, corridor: Corridor, payload:
         payload.setdefault("partner", others[0])
 
 
-def _complete_load(read: RecordReader, payload: Payload) -> None:
-    """Take what the officer has left out from the request, and then from the declarations."""
+def _places_of_yards(client: Client, codes: Sequence[str]) -> list[str]:
+    """Return the requested yards with the positions under which their terminals are enrolled."""
+    enrolled = {each["post"].partition("@")[0]: each["post"] for each in client._participants(TERMINAL) if each["post"]}
+    for code in (each for each in codes if each not in enrolled):
+        raise PostError("route", f"the request names the yard {code}, at which no terminal is enrolled: give the route")
+    return [enrolled[code] for code in codes]
+
+
+def _complete_load(read: RecordReader, payload: Payload) -> Sequence[str]:
+    """Take what the officer has left out from the request, and then from the declarations. Return the chosen yards."""
+    yards: Sequence[str] = ()
     if "request" in payload:
         request = read("trip", payload["request"])
+        payload["request"], yards = request["subject"], request["terms"].get("yards", ())
         # The computer and the crew of one vehicle say nothing about another.
         is_same_vehicle = payload.get("vehicle") in (None, request["terms"]["vehicle"])
         for name, value in requested_fields(request["carrier"], request["terms"]).items():
@@ -139,6 +162,7 @@ def _complete_load(read: RecordReader, payload: Payload) -> None:
         payload.setdefault("declarations", [])
     if "carrier" in payload:
         payload.setdefault("receiver", payload["carrier"])
+    return yards
 
 
 def _only(posts: tuple[Post, ...], field: str) -> str:

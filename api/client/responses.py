@@ -20,6 +20,8 @@ from typing import Any
 from comity._api.client.errors import UnexpectedAnswer, UntrueAnswer
 from comity._api.client.receipt import Receipt
 from comity._api.client.usage_warnings import warn_if_incomplete
+from comity._contracts.equipment.subjects import ledger_subject
+from comity._contracts.kernel.trip_references import reference_of
 from comity._ledger.errors import LedgerError
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.statement import Statement, parse_statement
@@ -202,6 +204,13 @@ def trip_event_of(document: dict[str, Any], subject: str = "") -> StreamedTripEv
     mrn = member(document, "mrn", str)
     _require_equal("event: movement that was asked for", subject or mrn, mrn)
     return StreamedTripEvent(member(document, "index", int), mrn, document)
+
+
+def meant_key(document: dict[str, Any], contract: str, subject: str) -> str:
+    """Return the key that a record response must have. The gateway finds a request by its carrier's reference."""
+    key = member(document, "key", str)
+    is_found = contract == "trip" and reference_of(key.removeprefix("trip/")) == subject
+    return key if is_found else f"{contract}/{ledger_subject(contract, subject)}"
 
 
 def record_of(document: dict[str, Any], key: str) -> dict[str, Any]:

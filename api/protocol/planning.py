@@ -1,6 +1,6 @@
 """What a plan takes from the carrier's request and the declarations, whether an officer or the connector signs it."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 # The connector signs these unseen, so a new field of a request must not reach a plan by default.
@@ -29,3 +29,9 @@ def implied_containers(declared: Iterable[Iterable[str]]) -> list[str] | None:
     """Return the containers of a truck's declarations, or None if there are several: it may take only some."""
     numbers = {number for each in declared for number in each}
     return list(numbers) if len(numbers) < 2 else None
+
+
+def with_yards(route: Sequence[str], exit_post: str, yards: Sequence[str]) -> list[str]:
+    """Return a route with the yards of the departure side before it, and the others after it."""
+    at_departure = [each for each in yards if each[:2] == exit_post[:2]]
+    return [*dict.fromkeys((*at_departure, *route, *yards))]

@@ -10,6 +10,9 @@ import { concerns, StoredStandings } from "./standings.js";
 import { DEFAULT_PARAMETERS, PILOT_POSTS, PLACES, STANDING_ROWS } from "./tables.js";
 import { named } from "./timeline.js";
 
+/** The carrier's own reference in a request's id, as in `contracts/kernel/trip_references.py`. */
+const referenceOf = (request) => request.replace(/^[A-Z2-7]{7}--(?=.)/, "");
+
 const MAX_ITEMS_NAMED = 3;
 const MAX_DESCRIPTION_CHARS = 80;
 
@@ -42,7 +45,7 @@ export function overviewOf(genesis, movement, declarations, states) {
     is_closed: movement.state === "discharged" && movement.isAbroad,
     masses_g: movement.timeline ? massesOf(movement.timeline) : {},
     onward_country: onwardCountry(movement),
-    request: movement.timeline?.supplement?.request || null,
+    request: referenceOf(movement.timeline?.supplement?.request ?? "") || null,
   };
 }
 

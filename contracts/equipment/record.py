@@ -42,6 +42,11 @@ class RegisterEntry(NamedTuple):
     recorded_ms: int
     attested_by: str = ""
     adopted_by: str = ""  # the officer who has copied it from the other side
+    carrier: str = ""  # the firm that operates it
+
+    def stored(self) -> tuple[Any, ...]:
+        """Without a carrier, an entry keeps the length that it had before version 4."""
+        return self[:] if self.carrier else self[:-1]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -60,7 +65,7 @@ class Equipment(PlainRecord):
         return super().key(escape_plate(subject))
 
     def all_entries(self) -> list[RegisterEntry]:
-        return [*map(RegisterEntry._make, self.entries)]
+        return [RegisterEntry(*each) for each in self.entries]
 
     def entry(self, authority: str, *, attested: bool) -> RegisterEntry | None:
         own = (each for each in self.all_entries() if each.authority == authority)

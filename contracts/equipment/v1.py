@@ -51,9 +51,8 @@ _SCHEMAS = {
 
 def _stated(ctx: Context) -> RegisterEntry:
     payload, issuer = ctx.payload, ctx.issuer
-    return RegisterEntry(
-        issuer.authority, payload["tare_g"], payload.get("tag", ""), payload.get("type", ""), issuer.id, ctx.time_ms
-    )
+    tag, kind, carrier = (payload.get(name, "") for name in ("tag", "type", "carrier"))
+    return RegisterEntry(issuer.authority, payload["tare_g"], tag, kind, issuer.id, ctx.time_ms, carrier=carrier)
 
 
 def _own(ctx: Context, *, attested: bool) -> RegisterEntry | None:
@@ -96,7 +95,7 @@ def colleague_proposed_the_same(ctx: Context) -> Outcome | None:
         return Outcome.EQUIPMENT_TRANSITION_NOT_ALLOWED
     if proposal.proposed_by == ctx.issuer.id:
         return Outcome.EQUIPMENT_NEEDS_SECOND_OFFICER
-    return _difference(ctx, proposal, "tare_g", "tag", "type")
+    return _difference(ctx, proposal, "tare_g", "tag", "type", "carrier")
 
 
 @refuses(Outcome.EQUIPMENT_TRANSITION_NOT_ALLOWED, Outcome.EQUIPMENT_PARTICULARS_DIFFER)
@@ -122,7 +121,7 @@ def _changed(ctx: Context, ended: Sequence[RegisterEntry | None], *added: Regist
     entries += added
     state = ATTESTED if any(each.attested_by for each in entries) else PROPOSED if entries else WITHDRAWN
     kept = {"flagged": ctx.record.flagged, "notes": ctx.record.notes} if ctx.record else {}
-    return create_record(Equipment, ctx, state, entries=tuple(map(tuple, entries)), **kept)
+    return create_record(Equipment, ctx, state, entries=tuple(each.stored() for each in entries), **kept)
 
 
 def register(ctx: Context) -> Equipment:

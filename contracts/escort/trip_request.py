@@ -1,4 +1,4 @@
-"""The record of a requested trip, `trip/<reference>`."""
+"""The record of a requested trip, `trip/<id>`."""
 
 from dataclasses import dataclass, replace
 from typing import Any, cast
@@ -8,6 +8,7 @@ from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.notes import notes_of, notes_view
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.plain_record import PlainRecord, load_plain
+from comity._contracts.kernel.trip_references import reference_of
 from comity._ledger.cbor import decode
 
 REQUESTED, PLANNED, DECLINED, WITHDRAWN, LAPSED = "requested", "planned", "declined", "withdrawn", "lapsed"
@@ -30,7 +31,12 @@ class Trip(PlainRecord):
     notes: tuple[tuple[Any, ...], ...] = ()
 
     def view(self) -> dict[str, Any]:
-        return {**super().view(), "terms": decode(self.terms), "notes": notes_view(notes_of(self.notes))}
+        return {
+            **super().view(),
+            "reference": reference_of(self.subject),
+            "terms": decode(self.terms),
+            "notes": notes_view(notes_of(self.notes)),
+        }
 
 
 @refuses(Outcome.TRIP_NOT_REQUESTED)

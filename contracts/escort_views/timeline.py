@@ -8,6 +8,7 @@ from comity._contracts.escort.dismissals import signed_notes
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.timeline import GRAMS, Proposal, Timeline
 from comity._contracts.kernel.notes import notes_view
+from comity._contracts.kernel.trip_references import reference_of
 from comity._contracts.view_types.timeline import TimelineView
 from comity._ledger.cbor import decode
 
@@ -43,7 +44,7 @@ def timeline_view(timeline: Timeline, mrn: str = "") -> TimelineView:
         "flags": list(timeline.flags),
         "reason_code": timeline.reason_code or None,
         "trailer": timeline.trailer or None,
-        "request": timeline.supplement.request or None,
+        "request": reference_of(timeline.supplement.request) or None,
         "manifest": None
         if manifest is None
         else {"sha256": manifest[0].hex(), "lines": manifest[1], "mass_g": manifest[2]},

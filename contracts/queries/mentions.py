@@ -27,6 +27,7 @@ from comity._contracts.kernel.identifiers import (
 from comity._contracts.kernel.machine import ABSENT
 from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.kernel.schema import Schema, Type
+from comity._contracts.kernel.trip_references import reference_of
 from comity._contracts.queries.attachment_references import attachment_references
 from comity._contracts.queries.fingerprints import FINGERPRINT, lodged_fingerprint
 from comity._contracts.queries.reliance_rows import RELIANCE_KINDS
@@ -166,6 +167,9 @@ def search_terms(kind: str, subject: str, payload: Mapping[Any, Any], issuer: st
     if fingerprint := lodged_fingerprint(kind, payload):
         found[FINGERPRINT, fingerprint] = None
     contract = kind.partition(".")[0]
+    request = subject if kind == "trip.request" else payload.get("request") if kind == "escort.plan" else None
+    if type(request) is str and reference_of(request) != request:
+        found[SUBJECT, reference_of(request)] = None
     if contract not in _SUBJECTS:
         found[SUBJECT, plain_subject(contract, subject)] = None
     paths = LISTINGS[contract].names if contract in LISTINGS else ()

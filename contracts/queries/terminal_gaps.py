@@ -7,8 +7,12 @@ Validators refuse to enrol or change a terminal unless it meets these rules:
 - **It has steps.** Otherwise two yards could record a crossing that no customs lane has seen.
 - **A yard has a place of its own** as its `post`, such as `KZ/ELEVATOR-7@46700000,82700000`. Otherwise it could read
   and load its neighbour's trucks. A border post will not do, because every plan names it.
-- **Away from a border post, a customs lane's id begins with its authority's name**, as in `kz-kgd/ayagoz/scale-1`.
-  Otherwise a yard could get the steps of customs by mistake.
+- **A place belongs to one firm.** A firm's terminals have the same id up to the last slash, such as
+  `kz/elevator/scale-1` and `kz/elevator/gate`. An id that names no firm, such as `kz/scale-1` or `kz/lane/yard`, shares
+  its place with no other. A place is free again once all keys of its terminals are revoked.
+- **A customs lane has an id of its authority.** That begins with the authority's name, as in `kz-kgd/ayagoz/scale-1`.
+  At the border, it may instead name a post, as in `kz/bakhty/lane-1`, or be an installation's `kz/lane/NAME`. Otherwise
+  a yard could get the steps of customs by mistake.
 
 [Terminals of earlier releases](docs/reference/old-data.md#terminals) keep working.
 """
@@ -50,7 +54,7 @@ EXPLANATIONS = {
     Gap.STEPS: "a terminal needs its steps; a customs lane has offer, accept or control, and any other is a yard",
     Gap.PLACE: "a yard needs a place of its own, which is no border post; equipment of customs needs the step control",
     Gap.CUSTOMS_ID: "a yard gets no offer, accept or control; "
-    "away from a border post, equipment of customs needs an id that begins with the authority's name",
+    "equipment of customs needs an id that begins with the authority's name, or names its border post",
 }
 _NEW_TERMINAL_BY_ROLE = "a change of roles gives no steps; enrol the terminal under a new id"
 
@@ -66,7 +70,19 @@ def terminal_gap(terminal_id: str, authority: str, terminal: Mapping[Any, Any], 
     has_own_place = bool(post) and corridor.post(str(post)) is None
     if CUSTOMS_STEPS.isdisjoint(terminal["steps"]):
         return None if has_own_place else Gap.PLACE
-    return Gap.CUSTOMS_ID if has_own_place and not terminal_id.startswith(f"{authority}/") else None
+    is_of_border = not has_own_place and _is_border_id(terminal_id, corridor)
+    return None if is_of_border or terminal_id.startswith(f"{authority}/") else Gap.CUSTOMS_ID
+
+
+def is_installed_lane(terminal_id: str) -> bool:
+    """Return whether an id has the form that an installation gives its lanes, which names no firm."""
+    return terminal_id.split("/")[1:2] == ["lane"]
+
+
+def _is_border_id(terminal_id: str, corridor: Corridor) -> bool:
+    names = (name for post in corridor.posts for name in (post.code.rpartition("/")[2], *post.names.values()))
+    parts = terminal_id.split("/")
+    return is_installed_lane(terminal_id) or any(name.lower().replace(" ", "-") in parts for name in names)
 
 
 def gap_of(participant: Participant, corridor: Corridor) -> Gap | None:

@@ -693,8 +693,11 @@ ADVICE: dict[Outcome, Advice] = {
         "Check the reference, the carrier and the declarations, or plan the movement without `request`.",
     ),
     O.TRIP_UNKNOWN: Advice("No trip was requested with this reference.", "Check the reference."),
-    O.TRIP_ALREADY_REQUESTED: Advice("This reference is taken.", "Choose another one."),
+    O.TRIP_ALREADY_REQUESTED: Advice("You have used this reference before.", "Choose another one."),
     O.TRIP_TRANSITION_NOT_ALLOWED: Advice("The request is no longer open.", "Look at its state."),
+    O.TRIP_REFERENCE_OF_OTHER_CARRIER: Advice(
+        "The request's id begins with another carrier's prefix.", "Give only your own reference, such as 1001."
+    ),
     O.TRIP_AUTHORITY_UNKNOWN: Advice("`departure` is not an authority of this network.", _CORRECT_AND_SIGN),
     O.STEPS_NOT_OF_TERMINAL: Advice("Only a terminal is enrolled for steps.", "Leave `steps` out, or add the role."),
     O.READING_FIELDS_DO_NOT_FIT: Advice(
@@ -758,6 +761,7 @@ ADVICE: dict[Outcome, Advice] = {
         "An officer who signed this entry has since had a key revoked, or has lost the role.",
         "Check the tare, propose it with `revise`, and have a colleague attest it.",
     ),
+    O.EQUIPMENT_CARRIER_UNKNOWN: Advice("`carrier` is not enrolled as a carrier.", _CORRECT_AND_SIGN),
     O.EQUIPMENT_SIGNER_SUSPENDED: Advice(
         "A key of an officer who signed this entry is suspended.",
         "Sign again once that key is resumed. Or propose the tare with `revise`, and have a colleague attest it.",

@@ -37,6 +37,7 @@ def enrol_list(
 ) -> list[dict[str, Any]]:
     """Enrol the rows that are not enrolled yet, and return each row's result. A faulty row stops everything."""
     from comity._api.documents.formats.enrolment_list import mark_new_terminal, settle_expiries
+    from comity._contracts.queries.yard_places import Yard
 
     listed = _read(path, encoding, roles or ("truck",))
     with open_client(gateway, registrar, key) as client:
@@ -46,9 +47,10 @@ def enrol_list(
         # Rejections count against the registrar, so a second run must not simply send every row again.
         results = {each.row: _compare(client, each) for each in listed}
         unknown = [each for each in listed if results[each.row]["state"] == "new"]
+        yards: list[Yard] = []  # each terminal's trial compares it with those that are enrolled
         for each in unknown:
             each.payload = defaults | each.payload
-            mark_new_terminal(each, own["authority"], corridor)
+            mark_new_terminal(each, own["authority"], corridor, yards)
         _stop_if_faulty(path, listed)
         for each in unknown:
             is_unasked = each.is_privileged and not set(each.payload["roles"]) <= set(roles)

@@ -23,11 +23,11 @@ _YARD_OR_LANE = """is it a yard or a customs lane?
   a lane of entry: --step accept
 A yard's place is your country, a name and a position in millionths of a degree. It cannot be a border post.
 Give any other equipment of customs --step control, besides its own steps. Only customs get offer, accept or control,
-so at a place that is no border post they need an id that begins with your authority's name."""
-_YARD_OR_CUSTOMS = """its place is no border post, so is it a yard or equipment of customs?
+so they need an id that begins with your authority's name, or that names their border post, as kz/bakhty/lane-1 does."""
+_YARD_OR_CUSTOMS = """its id is not one of your authority, so is it a yard or equipment of customs?
   a yard:               leave out the steps offer, accept and control
   equipment of customs: give it an id that begins with your authority's name, such as kz-kgd/ayagoz/scale-1
-  a lane at the border: give --post the name of its border post"""
+  a lane at the border: name its border post in the id, such as kz/bakhty/lane-1, and give no other --post"""
 
 
 def confirm(client: Client, participant: str, payload: Mapping[Any, Any]) -> bool:
@@ -40,6 +40,8 @@ def confirm(client: Client, participant: str, payload: Mapping[Any, Any]) -> boo
     if trial.get("detail") in EXPLANATIONS.values():
         advice = _YARD_OR_CUSTOMS if trial["detail"] == EXPLANATIONS[Gap.CUSTOMS_ID] else _YARD_OR_LANE
         stop(f"{participant} is not enrolled: {advice}", EXIT_USAGE)
+    if trial.get("outcome") == "payload_field_missing" and trial["detail"]:
+        stop(printable_line(f"{participant} is not enrolled: {trial['detail']}"), EXIT_USAGE)
     warnings = trial.get("warnings", ())
     for each in warnings:
         click.secho(printable_line(f"WARNING: {participant}: {each}"), err=True, bold=True)

@@ -272,7 +272,7 @@ def tare_text(entry: View) -> str:
 def _equipment(record: View) -> _Facts:
     for each in record["entries"]:
         officers = ", ".join(filter(None, map(each.get, ("proposed_by", "attested_by", "adopted_by"))))
-        particulars = (f"{name} {each[name]}" for name in ("type", "tag") if each[name])
+        particulars = (f"{name} {each[name]}" for name in ("type", "tag", "carrier") if each.get(name))
         yield each["authority"], "; ".join((tare_text(each), *particulars, f"signed by {officers}"))
 
 

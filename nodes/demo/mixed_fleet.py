@@ -74,18 +74,18 @@ async def attest_fleet(traffic: TrafficGenerator, clients: Mapping[str, AsyncCli
     """Attest the vehicles of the traffic, so that connectors start them. Those left to visitors stay unattested."""
     scenario = traffic.scenario
 
-    async def attest(side: Authority, plate: str, tare_g: int) -> None:
-        subject = escape_plate(plate)
+    async def attest(side: Authority, plate: str, tare_g: int, carrier: str) -> None:
+        subject, particulars = escape_plate(plate), {"tare_g": tare_g, "carrier": carrier}
         try:
             await clients[side.name].record("equipment", subject)
         except NotFound:  # otherwise an earlier run or a visitor has entered it
             for officer, event in ((side.officer, "register"), (side.second_officer, "attest")):
-                await traffic.submit(officer, side.name, f"equipment.{event}", subject, {"tare_g": tare_g})
+                await traffic.submit(officer, side.name, f"equipment.{event}", subject, particulars)
 
     async with asyncio.TaskGroup() as attesting:
         for truck in trucks_in_turn(scenario):
             side, tractor_g = scenario.authority(scenario.participants[truck.id].authority), TARE_G - _CONTAINER_G
             if truck.trailer:
-                attesting.create_task(attest(side, truck.trailer, _TRAILER_G))
+                attesting.create_task(attest(side, truck.trailer, _TRAILER_G, truck.carrier))
                 tractor_g -= _TRAILER_G
-            attesting.create_task(attest(side, truck.vehicle, tractor_g))
+            attesting.create_task(attest(side, truck.vehicle, tractor_g, truck.carrier))

@@ -39,6 +39,7 @@ from comity._nodes.validator.intake.pending import StatementQueue
 from comity._nodes.validator.intake.rejection_limits import RejectionLimits
 from comity._nodes.validator.intake.service import LedgerChangeNotifier, ValidatorService
 from comity._nodes.validator.intake.submissions import SubmissionHandler
+from comity._nodes.validator.intake.yard_places import YardPlaces
 from comity._nodes.validator.machine.clock import SystemClock
 from comity._nodes.validator.machine.ledger_clock import LedgerClock, uptime_s
 from comity._nodes.validator.membership.active_keys import read_active_keys
@@ -500,6 +501,7 @@ class ValidatorComponents(ABC):
             confirm=self.reads.confirm,
             traces=self.traces,
             budgets=self.budgets,
+            places=YardPlaces(self.chain.state, self.records),
         )
         self.service = ValidatorService(
             self.chain,

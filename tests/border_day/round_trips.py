@@ -18,6 +18,7 @@ from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.shell import state_file
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.errors import NotRoutineError
+from comity._api.connect.followers.last_starts import LastStarts
 from comity._api.connect.routine.decision import RoutineJudge
 from comity._api.connect.routine.referrals import referral_of
 from comity._api.connect.routine.sampling import is_kept_back
@@ -27,6 +28,7 @@ from comity._contracts.queries.figures.interventions import causes_of
 from comity._nodes.config.founding_parameters import with_recommended_values
 from tests.border_day.day import Day, trucks_of
 from tests.border_day.road import Drive, Road
+from tests.support.connectors.clerk import MemoryMeta
 from tests.support.contracts.corridor import PHOTO, decision, fake_statement, make_kz_number
 from tests.support.contracts.customs import attest, declare_weather, second_answers
 from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, LaneOnContracts
@@ -194,7 +196,8 @@ class RoundTrips(Day):
             self._weather_until_ms = ledger.now_ms + 12 * 3_600_000
         for part in ("plate", "trailer"):
             (plate,), own_kg = truck.marks[part], truck.tare_kg - CONTAINER_KG * len(truck.marks["containers"])
-            attest(ledger, plate, own_kg / 2, adopted=True, **({"tag": _tag(plate)} if "tags" in self.options else {}))
+            tag = {"tag": _tag(plate)} if "tags" in self.options else {}
+            attest(ledger, plate, own_kg / 2, adopted=True, carrier=CARRIERS[truck.home], **tag)
 
     def _go_wrong(self, truck):
         if truck.fraud == "held":
@@ -224,7 +227,12 @@ class RoundTrips(Day):
         unstarted = [each for each in ledger.open_movements() if each.timeline.phase == "planned"]
         watched = (), [each for each in unstarted if is_kept_back(each, ledger.now_ms)], unstarted
         authority, countries = who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}
-        judge = RoutineJudge(self.routine, authority, countries, ledger.state, ledger.now_ms, *watched)
+        starts = LastStarts(MemoryMeta())
+        if step == "plan" and truck.mrn:  # it returns with the containers of its first trip
+            starts.add(ledger.movement(truck.mrn))
+        judge = RoutineJudge(
+            self.routine, authority, countries, ledger.state, ledger.now_ms, *watched, last_start=starts.of
+        )
         try:
             if (intent := judge.next_step(key, read_record(key.split("/")[0], ledger.state.get(key))[1])) is None:
                 raise NotRoutineError("it is not due")

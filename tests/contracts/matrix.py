@@ -553,8 +553,9 @@ TABLES = {
     ("trip", 1): _trip(),
     ("trip", 2): _trip(),
     ("trip", 3): _trip(),
+    ("trip", 4): _trip(),
     **dict.fromkeys(
-        (("equipment", 1), ("equipment", 2), ("equipment", 3)),
+        (("equipment", 1), ("equipment", 2), ("equipment", 3), ("equipment", 4)),
         Table(
             _taken(scales.EQUIPMENT),
             _facts(scales.EQUIPMENT_FACTS),

@@ -307,6 +307,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("trip", 2): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 2)),
     ("trip", 3): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 3)),
+    ("trip", 4): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 4)),
     **{
         (name, 1): ([*states], partial(matrix_scales.ledger_in, name))
         for name, states in matrix_scales.HISTORIES.items()
@@ -322,6 +323,10 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
     ("equipment", 3): (
         [*matrix_scales.HISTORIES["equipment"]],
         lambda state: matrix_scales.ledger_in("equipment", state).under("equipment", 3),
+    ),
+    ("equipment", 4): (
+        [*matrix_scales.HISTORIES["equipment"]],
+        lambda state: matrix_scales.ledger_in("equipment", state).under("equipment", 4),
     ),
     ("standing", 1): (["-", "derived"], standing_in),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),

@@ -22,7 +22,7 @@ from comity._api.client.errors import (
 )
 from comity._api.client.exchange import Paginator, Retry
 from comity._api.client.http import Client
-from comity._api.client.planning import open_trip_warning
+from comity._api.client.planning import find_request, open_trip_warning
 from comity._api.client.recalls import RecallSigner, fetch_reliance
 from comity._api.client.receipt import Receipt
 from comity._api.client.responses import Event
@@ -250,6 +250,8 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         return self._delivery.enqueue(self._sign(kind, subject, payload, idempotency_key))
 
     def _sign(self, kind: str, subject: str, payload: Payload | None, idempotency_key: str | None = None) -> Statement:
+        if plans.names_request(kind, payload or {}):
+            subject, payload = plans.with_request_id(self.participant, kind, subject, payload or {})
         statement = self._signed(kind, subject, payload, idempotency_key)
         if leaves_import_open(kind, payload or {}):
             refuse_ambiguous_import(statement, None)
@@ -271,6 +273,10 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
             payload = self._with_client(partial(plans.completed_plan, self.participant, payload or {}), deadline_s)
         elif payload and has_short_posts(kind, payload):
             payload = self._with_client(partial(plans.completed_posts, kind, payload), deadline_s)
+        if plans.names_request(kind, payload or {}):
+            subject, payload = self._with_client(
+                partial(plans.with_request_id, self.participant, kind, subject, payload or {}), deadline_s
+            )
         statement = self._signed(kind, subject, payload, idempotency_key)
         if leaves_import_open(kind, payload or {}):
             trial = self._trial(statement, deadline_s)
@@ -308,7 +314,7 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         key = payload.get(IDEMPOTENCY_KEY)
         queued = {each.sub: each.payload for each in self.unconfirmed if each.kind == kind}
         mrn = self._with_client(partial(plans.mrn_for, self._identity, key, queued), deadline_s)
-        statement = self._delivery.repeated_under_new_subject(self._sign(kind, mrn, payload))
+        statement = self._delivery.repeated_under_new_subject(self._signed(kind, mrn, payload, None))
         if key is None and statement.sub == mrn:
             vehicle = payload["vehicle"]
             unsent = [subject for subject, plan in queued.items() if plan.get("vehicle") == vehicle]
@@ -397,6 +403,11 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
     def _verified(self, client: Client, file: bytes) -> Verification:
         trust = self._identity.trust
         return Runtime.run(trust.verified(client, lambda: verified(file, trust.data)))
+
+    def _find_request(self, reference: str) -> str:
+        return self._with_client(
+            lambda client: find_request(client, self.participant, reference), self._delivery.deadline_s()
+        )
 
     def _read(self, contract: str, subject: str, deadline_s: float | None = None) -> tuple[Any, int]:
         queue = self._delivery.queue

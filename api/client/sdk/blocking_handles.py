@@ -21,6 +21,7 @@ class _Connection(Protocol):
     def _sign(self, kind: str, subject: str, payload: Payload) -> Statement: ...
     def _ask(self, request: Callable[[Any], Any]) -> Any: ...
     def _read(self, contract: str, subject: str) -> tuple[Any, int]: ...
+    def _find_request(self, reference: str) -> str: ...
     def _certificate(self, mrn: str, printing: Mapping[str, object] | None = None) -> Certificate: ...
 
 
@@ -111,6 +112,12 @@ class TripHandle(
     statements.TripStatements[Result[dict[str, Any]]],
 ):
     """A request for a trip, with the statements of the contract `trip`."""
+
+    def events(self, *, first: int = 0, until: int | None = None) -> Iterator[Event]:
+        """Yield the request's statements so far, and then each new one, as the connection's `events` does."""
+        subject = self._connection._find_request(self.subject)
+        for event in self._connection.events(subject=subject, kinds=["trip.*"], first=first, until=until):
+            yield event
 
 
 class ProposalHandle(

@@ -21,6 +21,7 @@ class _Connection(Protocol):
     def _sign(self, kind: str, subject: str, payload: Payload) -> Statement: ...
     async def _ask(self, request: Callable[[Any], Any]) -> Any: ...
     async def _read(self, contract: str, subject: str) -> tuple[Any, int]: ...
+    async def _find_request(self, reference: str) -> str: ...
     async def _certificate(self, mrn: str, printing: Mapping[str, object] | None = None) -> Certificate: ...
 
 
@@ -115,6 +116,12 @@ class AsyncTripHandle(
     statements.TripStatements[Coroutine[Any, Any, Result[dict[str, Any]]]],
 ):
     """A request for a trip, with the statements of the contract `trip`."""
+
+    async def events(self, *, first: int = 0, until: int | None = None) -> AsyncIterator[Event]:
+        """Yield the request's statements so far, and then each new one, as the connection's `events` does."""
+        subject = await self._connection._find_request(self.subject)
+        async for event in self._connection.events(subject=subject, kinds=["trip.*"], first=first, until=until):
+            yield event
 
 
 class AsyncProposalHandle(

@@ -26,6 +26,7 @@ from comity._api.client.planning import (
     PostError,
     complete_movement,
     corridor_in_force,
+    find_request,
     make_mrn,
     new_mrn,
     place_of_post,
@@ -37,6 +38,7 @@ from comity._api.client.typed_identifiers import with_posts
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
+from comity._contracts.kernel.trip_references import request_id
 from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._contracts.payloads import SCHEMAS
 
@@ -48,6 +50,21 @@ _COMPLETE_PLAN = frozenset(("declarations", "vehicle", "carrier", "containers", 
 
 def needs_defaults(kind: str, arguments: Payload) -> bool:
     return kind == PLAN and not _COMPLETE_PLAN.issubset(arguments)
+
+
+def names_request(kind: str, arguments: Payload) -> bool:
+    return kind.startswith("trip.") or (kind == PLAN and isinstance(arguments.get("request"), str))
+
+
+def with_request_id(
+    participant: str, kind: str, subject: str, arguments: Payload, client: Client | None = None
+) -> tuple[str, Payload]:
+    """Return a statement's subject and arguments, with its request's id in place of the carrier's reference."""
+    id_of = request_id if client is None else partial(find_request, client)
+    if kind != PLAN:
+        return id_of(participant, subject), arguments
+    request = id_of(str(arguments.get("carrier")), arguments["request"])
+    return subject, {**arguments, "request": request}
 
 
 def completed_plan(participant: str, arguments: Payload, client: Client) -> dict[str, Any]:

@@ -1721,7 +1721,7 @@ class Trip(Record):
     its declarations, imports and documents. Only `GET /v1/trips` gives it.
 
     - `plates`: Its tractors and trailers, including those that were exchanged.
-    - `request`: The reference under which the carrier asked for it.
+    - `request`: The carrier's own reference, for it and for customs.
     """
 
     mrn: str

@@ -2880,6 +2880,7 @@ class TripStatements[R](Statements[R]):
         note: str | None = None,
         container_tares: list[ContainerTare] | None = None,
         by_crane: bool | None = None,
+        yards: list[str] | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """A carrier asks customs of departure to plan a movement.
@@ -2895,6 +2896,8 @@ class TripStatements[R](Statements[R]):
         - `wanted_ms`: when the vehicle is ready
         - `container_tares`: for containers that have not started from this side before
         - `by_crane`: true: the chassis weighs in without its containers
+        - `yards`: where it loads and unloads, such as KZ/ELEVATOR-7; needed if its firms have several yards in
+          one country
         """
         return self._statement("trip.request", locals())
 

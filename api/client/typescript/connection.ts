@@ -7,6 +7,7 @@
 // states are the gateway's word.
 
 import { fromBase64, hex, sha256, payloadOf as signedPayload } from "../../console/core/bytes.js";
+import { referenceOf, requestId } from "../../console/core/request-id.js";
 import { ledgerSubject } from "../../console/core/signing.js";
 import { parseCrossing } from "../../verify/checks.js";
 import { parseCheckpoint, parseNote } from "../../verify/notes.js";
@@ -257,7 +258,37 @@ export class Connection {
   }
 
   trip(reference: string): TripHandle {
-    return this.handle("trip", reference);
+    const handle = this.handle<TripHandle>("trip", reference);
+    const found = () => this.findRequest(this.participant, reference, {});
+    const eventsOf = (subject: string) => this.handle<TripHandle>("trip", subject).events;
+    return {
+      ...handle,
+      async *events(range) {
+        yield* eventsOf(await found())(range);
+      },
+    };
+  }
+
+  /** The id of the request with this reference, or the one that a new request of this carrier would get. */
+  private async findRequest(carrier: string, reference: string, options: Abortable): Promise<string> {
+    try {
+      return (await this.read<{ subject: string }>(this.call(options), "trip", reference)).record.subject;
+    } catch (error) {
+      if (!(error instanceof NotFound)) throw error;
+      return requestId(carrier, reference);
+    }
+  }
+
+  /** A statement's subject and payload, with its request's id in place of the carrier's reference. */
+  private async withRequestId<P extends Record<string, unknown>>(
+    kind: string,
+    subject: string,
+    payload: P,
+    idOf: typeof requestId,
+  ): Promise<[string, P]> {
+    if (kind.startsWith("trip.")) return [await idOf(this.participant, subject), payload];
+    if (kind !== "escort.plan" || typeof payload.request !== "string") return [subject, payload];
+    return [subject, { ...payload, request: await idOf(String(payload.carrier), payload.request) }];
   }
 
   proposal(id: string): ProposalHandle {
@@ -278,7 +309,8 @@ export class Connection {
       subject,
       sign: methods(async (kind, given) => {
         if (leavesImportOpen(kind, given)) refuseAmbiguousImport(subject, given);
-        return this.identity.sign(kind, subject, withCanonicalIdentifiers(kind, await payloadOf(given)));
+        const payload = withCanonicalIdentifiers(kind, await payloadOf(given));
+        return this.identity.sign(kind, ...(await this.withRequestId(kind, subject, payload, requestId)));
       }),
       get: async (options = {}) => (await this.read(this.call(options), contract, subject)).record,
       events: (range = {}) =>
@@ -303,6 +335,9 @@ export class Connection {
       const { posts } = await this.call(options).json<{ posts: Post[] }>("v1/corridor");
       payload = withPosts(kind, payload, posts);
     }
+    [subject, payload] = await this.withRequestId(kind, subject, payload, (carrier, reference) =>
+      this.findRequest(carrier, reference, options),
+    );
     const { photo } = given as { photo?: Uint8Array };
     const [call, { signal }] = [callOf(kind, subject, payload), checked("call", options)];
     const earlier = [...this.open.values()].find((each) => each.isRepeatable && each.call === call);
@@ -464,7 +499,8 @@ export class Connection {
     const { key, size, record } = await this.fresh(http, () =>
       http.json<{ key: string; size: number; record: T }>(path),
     );
-    if (key !== `${contract}/${subject}`) throw new UntrueAnswer(`record: expected ${contract}/${subject}, got ${key}`);
+    const isFound = contract === "trip" && referenceOf(key.slice("trip/".length)) === subject;
+    if (key !== `${contract}/${subject}` && !isFound) throw new UntrueAnswer(`record: expected ${contract}/${subject}, got ${key}`);
     return { size, record: contract === "escort" ? (withOpenFindings(record as records.Movement) as T) : record };
   }
 

@@ -2309,6 +2309,8 @@ export interface TripRequestPayload {
   container_tares?: Array<ContainerTare>;
   /** true: the chassis weighs in without its containers */
   by_crane?: boolean;
+  /** where it loads and unloads, such as KZ/ELEVATOR-7; needed if its firms have several yards in one country */
+  yards?: Array<string>;
 }
 
 /** The carrier withdraws its request. */

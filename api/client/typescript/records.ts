@@ -1513,7 +1513,7 @@ export interface Trip {
   plates?: Array<string>;
   truck: string;
   carrier: string;
-  /** The reference under which the carrier asked for it. */
+  /** The carrier's own reference, for it and for customs. */
   request?: string | null;
   departure: string;
   destination: string;

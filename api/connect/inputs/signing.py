@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from comity._api.connect.errors import BadMessageError, NotYetError
 from comity._api.connect.followers.records import Intent, Records
@@ -17,7 +17,9 @@ from comity._api.protocol.freed_trucks import freeing_warning
 from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.private_fields import COMMITMENTS, unsealed_fields
 from comity._contracts.declaration.views import declaration_view
+from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.schema import PayloadError
+from comity._contracts.kernel.trip_references import request_id
 from comity._contracts.payloads import validate_payload, validate_signable
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError, Untrue
@@ -58,9 +60,19 @@ class Signer:
         self._keys: Mapping[str, bytes] = {}
         self._keys_until_s = 0.0
 
+    def _with_request_id(self, intent: Intent) -> Intent:
+        """A national system knows a request only by its carrier's reference."""
+        reference, carrier = intent.payload.get("request"), intent.payload.get("carrier")
+        if intent.kind != "escort.plan" or not isinstance(reference, str):
+            return intent
+        prefixed = request_id(str(carrier), reference)
+        is_known = self._records.get(Trip.key(prefixed)) is not None
+        return replace(intent, payload={**intent.payload, "request": prefixed}) if is_known else intent
+
     def sign(self, intent: Intent, cti: bytes) -> SignedIntent:
         """Raises BadMessageError, and NotYetError while an authority has no envelope key."""
         _refuse_partly_sealed(intent)
+        intent = self._with_request_id(intent)
         try:
             sealed, warnings = self._sealed_content(intent) if _has_open_content(intent) else (self._sealed(intent), ())
             validate_signable(intent.kind, intent.subject, sealed.payload)

@@ -14,6 +14,7 @@ from comity._api.client.sender.commands import send_in_order
 from comity._api.connect.config import Routine
 from comity._api.connect.errors import BadMessageError, NotDueError, NotRoutineError
 from comity._api.connect.followers.agenda import Agenda
+from comity._api.connect.followers.last_starts import LastStarts
 from comity._api.connect.followers.records import Records
 from comity._api.connect.inputs.signing import Signer
 from comity._api.connect.routine.decision import RoutineJudge
@@ -26,7 +27,7 @@ from comity._api.connect.store import Store
 from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.routine import MAX_RECORDS_LEFT_TO_OFFICERS, MAX_ROUTINE_REPORT_BYTES
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import Movement
+from comity._contracts.escort.record import Movement, decode_movement
 from comity._contracts.escort.timeline import PLANNED
 from comity._contracts.escort.trip_request import Trip
 from comity._ledger.statement import Statement
@@ -70,6 +71,17 @@ class RoutineClerk:
         self._since_ms = store.meta("routine_since_ms", int(time.time() * 1000))
         store.set_meta("routine_since_ms", self._since_ms)
         self._agenda.rebuild()
+        self._last_starts = LastStarts(store)
+        if not store.meta("has_last_starts"):
+            self._index_earlier_starts()
+
+    def _index_earlier_starts(self) -> None:
+        """An earlier release may have read these movements."""
+        with self._store.transaction():
+            for (key,) in self._store.rows("SELECT key FROM state WHERE key > 'escort/' AND key < 'escort0'"):
+                with suppress(FailedRecordError), self._failures.for_one_record(key):
+                    self._last_starts.add(decode_movement(self._store.get(key) or b""))
+            self._store.set_meta("has_last_starts", 1)
 
     def close(self) -> None:
         """Nothing stays open."""
@@ -161,6 +173,7 @@ class RoutineClerk:
             [*unstarted.values()],
             [*requests.values()],
             self._session.me.id,
+            self._last_starts.of,
         )
         return records, judge
 

@@ -29,7 +29,7 @@ goods = ["10", "1101"]                # every tariff code must begin with one of
 
 | step | is taken when |
 | --- | --- |
-| `plan` | a carrier has requested a trip, and one route of the corridor file fits |
+| `plan` | a carrier has requested a trip for [its own truck](#whose-truck-it-is), and one route of the corridor fits |
 | `start` | the vehicle has weighed in on this trip, and any load is weighed and sealed |
 | `unload` | terminals at the destination have read every seal intact, and have weighed the right net mass |
 | `clear` | all goods of a declaration have left, on at most 64 trucks, which were all in order |
@@ -43,9 +43,10 @@ carrier or declarant. A declaration has one carrier at a time, so a declarant wh
 may take goods whose declaration has none.
 
 A yard [signs only for plans that name its place](docs/reference/terminals.md#what-a-yard-may-send). So in the setting
-`yards`, list for each firm the places in both countries at which it loads and unloads. The connector adds to each plan
-the places of its declarants, its carrier and its receiver. `comity connect check` fails for a yard that is listed for
-no firm.
+`yards`, list for each firm the places in both countries at which it loads and unloads. A request chooses among those of
+its declarants, its carrier and its receiver, as with `--yard KZ/ELEVATOR-7`. It need not choose in a country where they
+have only one. If they have several and it chooses none, an officer plans it. `comity connect check` fails for a yard
+that is listed for no firm.
 
 The connector's plans name no customs guarantee. They state no tare either, because the yard weighs the empty truck. As
 an exception, they state an attested tare near or above 22 t, because the yard would otherwise take that vehicle for a
@@ -94,6 +95,7 @@ from comity._api.connect.config import Routine, RoutineRule
 from comity._api.connect.errors import NotDueError, NotRoutineError
 from comity._api.connect.followers.records import Intent
 from comity._api.connect.routine.evidence import check_ready_to_start, check_tare, unloading_of
+from comity._api.connect.routine.operators import LastStartOf, check_operator
 from comity._api.connect.routine.plans import (
     check_plates,
     mrn_of,
@@ -120,6 +122,7 @@ from comity._contracts.escort.rules.queries import step_obstacles
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import read_parameters
+from comity._contracts.kernel.trip_references import reference_of
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
@@ -148,6 +151,7 @@ class RoutineJudge:
     unstarted: Sequence[Movement] = ()
     requests: Sequence[Trip] = ()  # for the vehicles of `unstarted`
     participant: str = ""  # who signs
+    last_start: LastStartOf = lambda _name: None
 
     @cached_property
     def _working(self) -> WorkingSet:
@@ -187,7 +191,9 @@ class RoutineJudge:
         planned = (request_of(plan, self._working) for plan in self.unstarted if plan.vehicle == record.vehicle)
         for request in (*self.requests, *filter(None, planned)):
             if may_replace(request, record, self._working):
-                raise NotRoutineError(f"it lay unused when {request.subject} asked for other goods on its vehicle")
+                raise NotRoutineError(
+                    f"it lay unused when {reference_of(request.subject)} asked for other goods on its vehicle"
+                )
         if self._is_stale(record):
             raise NotRoutineError("its plan is older than `plan_lapse_s`, and may have been meant for another load")
         return Intent("escort.start", subject, seed, _NOTE)
@@ -238,6 +244,8 @@ class RoutineJudge:
         route = route_of(terms, corridor_in_state(self.state.get), self.countries[self.authority])
         _check_limits(rule, request.carrier, (route["exit_post"], route["entry_post"]), declarations)
         check_plates(terms, self._working)
+        # This comes before anything that depends on the vehicle's other trips, which a stranger must not learn.
+        check_operator(request, declarations, self._working, self.last_start)
         # A lane finds a movement by its plate, so with two plans it could record one load on the other.
         for other in self.unstarted:
             if (other.plan.departure, other.vehicle) == (self.authority, terms["vehicle"]):

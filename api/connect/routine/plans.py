@@ -9,8 +9,9 @@ from typing import Any
 from comity._api.connect.config import RoutineRule
 from comity._api.connect.routine.unplanned import NotPlannedError
 from comity._api.messages import Message
-from comity._api.protocol.planning import implied_containers, requested_fields
+from comity._api.protocol.planning import implied_containers, requested_fields, with_yards
 from comity._contracts.declaration.record import RELEASED, Declaration, load_declaration
+from comity._contracts.escort.base.guards import place_of
 from comity._contracts.escort.lane_steps import could_be_empty
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.corridor import Corridor
@@ -75,7 +76,7 @@ def plan_of(
     plan = {
         **requested_fields(carrier, terms),
         **route,
-        "route": _with_yards(route, [*(each.declarant for each in declarations), carrier, receiver], rule),
+        "route": _with_yards(route, terms, [*(each.declarant for each in declarations), carrier, receiver], rule),
         "declarations": [each.ucr for each in declarations],
         "containers": terms.get("containers", declared),
         "receiver": receiver,
@@ -89,13 +90,24 @@ def plan_of(
     return plan
 
 
-def _with_yards(route: Mapping[str, Any], firms: Sequence[str], rule: RoutineRule) -> list[str]:
-    """Return the route's places, with the firms' yards of the departure side before them and the others after them."""
+def _with_yards(
+    route: Mapping[str, Any], terms: Mapping[str, Any], firms: Sequence[str], rule: RoutineRule
+) -> list[str]:
+    """Return the route's places with the request's yards. A yard reads each trip that names it, so none is guessed."""
     places: list[str] = route["route"]
-    yards = dict.fromkeys(place for firm in firms for place in rule.yards.get(firm, ()) if place not in places)
-    at_departure = [each for each in yards if each[:2] == route["exit_post"][:2]]
-    at_destination = [each for each in yards if each[:2] == route["entry_post"][:2]]
-    return [*at_departure, *places, *at_destination]
+    listed = {place_of(each).code: each for firm in firms for each in rule.yards.get(firm, ()) if each not in places}
+    chosen: Sequence[str] = terms.get("yards", ())
+    for code in (each for each in chosen if each not in listed):
+        raise NotPlannedError("yard_not_listed", code, detail="the operator can add it to `yards`")
+    # An empty vehicle's journey ends at the border.
+    for post in ("exit_post",) if terms.get("empty") else ("exit_post", "entry_post"):
+        country = route[post][:2]
+        possible = [code for code in listed if code.startswith(country)]
+        wanted = [code for code in chosen if code.startswith(country)]
+        if not wanted and len(possible) > 1:
+            raise NotPlannedError("yards", country, detail=f"its firms have {', '.join(possible)}")
+        places = with_yards(places, route["exit_post"], [listed[code] for code in wanted or possible])
+    return places
 
 
 def check_plates(terms: Mapping[str, Any], working: WorkingSet) -> None:

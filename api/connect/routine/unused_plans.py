@@ -63,7 +63,7 @@ def was_cancelled_as_unused(record: Movement) -> bool:
 def may_replace(request: Trip, record: Movement, working: WorkingSet) -> bool:
     """Return whether the carrier may have meant a request in place of an unstarted plan, and not after it."""
     plan = record.plan
-    if (request.departure, request.vehicle) != (plan.departure, record.vehicle):
+    if (request.carrier, request.departure, request.vehicle) != (plan.carrier, plan.departure, record.vehicle):
         return False
     planned = {ucr for ucr, _ in plan.declarations}
     requested = set(request.view()["terms"].get("declarations", ()))

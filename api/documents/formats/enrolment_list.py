@@ -40,6 +40,7 @@ from comity._contracts.kernel.machine import AGENCY, AUDITOR, OFFICER, REGISTRAR
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload, validate_subject
 from comity._contracts.queries.terminal_gaps import Gap, terminal_gap
+from comity._contracts.queries.yard_places import Yard, rival_of, yard_of
 from comity._contracts.registry.record import REVOKED, SUSPENDED
 from comity._contracts.registry.rules.keys import MAX_KEY_LIFE_MS
 from comity._contracts.registry.terminal_steps import STEPS
@@ -233,12 +234,17 @@ _GAPS = {
 }
 
 
-def mark_new_terminal(listed: ListedParticipant, authority: str, corridor: Corridor) -> None:
-    """Mark a row that is not enrolled yet, if it is a terminal that validators would refuse."""
+def mark_new_terminal(listed: ListedParticipant, authority: str, corridor: Corridor, yards: list[Yard]) -> None:
+    """Mark a row that is not enrolled yet, if it is a terminal that validators would refuse. A yard joins `yards`."""
     gap = terminal_gap(listed.id, authority, listed.payload, corridor)
     if gap is not None:
         column, code = _GAPS[gap]
         listed.problems.setdefault(column, Message(code))
+    elif yard := yard_of(listed.id, listed.payload):
+        if rival := rival_of(yard, yards):
+            listed.problems.setdefault("post", Message("enrol_list.place_taken", terminal=rival))
+        else:
+            yards.append(yard)
 
 
 def key_problem(keys: Sequence[Mapping[str, Any]], kid: bytes, now_ms: int) -> Message | None:

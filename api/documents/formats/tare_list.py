@@ -11,6 +11,7 @@ be Russian, Kazakh or Chinese.
 | `plate` | [the plate](#plates), or a container's number |
 | `tare` | 1 to 40 t; in kilograms, unless the heading, the cell or a column `unit` names another unit |
 | `country`, `tag` | optional: the plate's country, and the vehicle's radio tag |
+| `carrier` | optional: the id of the firm that operates it, such as `kz/zhetysu-trans`; a firm's name is ignored |
 | `type` | required for a container, such as `45G1` |
 
 A row is left out if it is hidden, struck out or listed twice, or if its plate is impossible or has a word such as
@@ -40,6 +41,7 @@ from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
 from comity._contracts.payloads import SCHEMAS
 from comity._ledger.parsing.codes import LOOK_ALIKES, normalise_code
 from comity._ledger.parsing.text import UnparsableInput
+from comity._ledger.statement import is_participant_id
 
 _HEADINGS = {
     "plate": (
@@ -63,6 +65,7 @@ _HEADINGS = {
     ),
     "country": ("country", "страна", "ел", "елі", "国家", "国籍"),
     "tag": ("tag", "radiotag", "rfid", "метка", "радиометка", "радиобелгі", "电子标签", "射频标签"),
+    "carrier": ("carrier", "carrierid", "перевозчик", "тасымалдаушы", "承运人"),
     "type": ("type", "containertype", "тип", "типконтейнера", "түрі", "类型", "箱型"),
 }
 _TRACTOR_HEADINGS = ("tractor", "тягач", "тартқыш", "车号", "牵引车", "主车")
@@ -242,6 +245,8 @@ def _read_particulars(listed: ListedTare, row: ListRow, texts: dict[str, str]) -
         if not _TYPES[name].fits(value):
             code = "tare_list.bad_tag" if name == "tag" else "tare_list.bad_type"
             return Message(code, got=f"{texts.get(name, '')!r:.40}")
+    if is_participant_id(carrier := texts.get("carrier", "").lower()) and "/" in carrier:
+        values["carrier"] = carrier
     listed.particulars = values
     return None
 

@@ -10,6 +10,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lookup import RecordSource, viewers_by_key
 from comity._api.gateway.records.recalls import with_progress
 from comity._api.gateway.records.scales import listed_scales, scale_task
+from comity._api.gateway.records.trip_requests import hide_reference
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.listing import Summary
 from comity._contracts.kernel.machine import OFFICER
@@ -149,5 +150,5 @@ def list_row(found: Found, work: Work, caller: Principal) -> dict[str, Any]:
         "tasks": tasks,
         "urgent": work.urgent,
         "priority": work.priority or None,
-        "record": view,
+        "record": hide_reference(caller, view) if contract == "escort" else view,
     }

@@ -17,6 +17,7 @@ from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.lists import ALL, MOVEMENTS, PARTICIPANTS, UNDER_WAY, ListQuery, list_query
 from comity._contracts.queries.terminal_gaps import Gap, gap_of, is_valid_payload
+from comity._contracts.queries.yard_places import Yard, enrolled_yards
 from comity._contracts.registry.record import REVOKED, Participant, decode_participant, participant_key
 from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.statement import Statement
@@ -48,6 +49,12 @@ async def incomplete_terminals(gateway: Gateway, authority: str) -> list[tuple[P
         if record.authority == authority and has_key and (gap := gap_of(record, corridor)):
             found.append((record, gap))
     return found
+
+
+async def all_yards(gateway: Gateway) -> list[Yard]:
+    return enrolled_yards(
+        [each async for each in _all_listed(gateway, list_query(PARTICIPANTS, viewer=ALL, role=TERMINAL))]
+    )
 
 
 def _awaits(movement: Movement, yard: Participant) -> bool:

@@ -6,6 +6,7 @@ from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity._contracts.escort.record import DISCHARGED, Movement
 from comity._contracts.kernel.corridor import Corridor
+from comity._contracts.kernel.trip_references import reference_of
 from comity._contracts.proofs.assessment.result import Assessment, Goods, ImportStatus, Overview, Place
 from comity._contracts.proofs.certificate import Certificate
 from comity._contracts.proofs.certificate_check import CertificateReport
@@ -92,7 +93,7 @@ def _overview(
         is_closed=record.state == DISCHARGED and record.custody.authority == plan.destination,
         masses_g=added_up(goods.values()),
         onward_country=record.onward_country(),
-        request=(record.timeline and record.timeline.supplement.request) or None,
+        request=(record.timeline and reference_of(record.timeline.supplement.request)) or None,
     )
 
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.planning import find_request
 from comity._api.messages import Message
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.escort.closed_readings import closed_reading_warning
@@ -120,6 +121,9 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any]) -
 
     contract = kind.partition(".")[0]
     check_complete(schema_of(kind), payload)
+    shown = subject
+    if contract == "trip":
+        subject = find_request(session.client, session.participant, subject)
     if kind == "registry.assign_post":
         _stop_if_trial_rejects(session, kind, subject, payload)
     try:
@@ -132,14 +136,14 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any]) -
     if warning := closed_reading_warning(kind, payload, record.get("phase")):
         click.echo(f"warning: {warning}: `comity movement note --kind inspection --result findings`", err=True)
     state = _state_of(contract, record)
-    result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index, "state": state}
+    result = {"subject": shown, "kind": kind, "statement": receipt.id, "index": receipt.index, "state": state}
     tasks = _tasks_after(session, contract, subject) if record.get("proposed_rulings") else []
     details = [*_open_findings(record), *(f"  {each}" for each in awaited_rulings(record, tasks))]
     if kind.endswith(".retract_note"):
         details += (f"  {each}" for each in retraction_lines(record))
     if record and contract in ("registry", "equipment", "weather"):
         details += fact_lines({"contract": contract, "record": record})
-    session.show(result, [f"{subject}: {state or 'recorded'} (entry {receipt.index})", *details])
+    session.show(result, [f"{shown}: {state or 'recorded'} (entry {receipt.index})", *details])
 
 
 def _query_impossible_plates(plates: Mapping[str, str]) -> None:

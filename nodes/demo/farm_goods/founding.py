@@ -120,4 +120,5 @@ async def _attest_tare(corridor: Corridor, truck: Truck) -> None:
         (f"{truck.departure}/second-officer", "attest"),
         (f"{partner_of(truck.departure)}/officer", "adopt"),
     ):
-        await corridor.submit(officer, f"equipment.{event}", truck.vehicle, {"tare_g": TARE_G})
+        operator = {} if event == "adopt" else {"carrier": truck.carrier}
+        await corridor.submit(officer, f"equipment.{event}", truck.vehicle, {"tare_g": TARE_G, **operator})

@@ -110,9 +110,10 @@ async def attest(cast: Participants, marks: dict[str, Any]) -> None:
         (f"{KZ}/second-officer", "attest"),
         (f"{CN}/officer", "adopt"),
     ):
+        operator = {} if event == "adopt" else {"carrier": CARRIER}
         await asyncio.gather(
             *(
-                cast.submit(officer, f"equipment.{event}", marks[part], {"tare_g": kg * 1000})
+                cast.submit(officer, f"equipment.{event}", marks[part], {"tare_g": kg * 1000, **operator})
                 for part, kg in _VEHICLES_KG.items()
             )
         )

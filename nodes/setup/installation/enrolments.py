@@ -29,9 +29,9 @@ _QUESTIONS = {
     Gap.STEPS: "a terminal needs its `steps`, or as a lane its `signs`",
     Gap.PLACE: "is it a yard or a customs lane? Give a yard a place of its own as `post`, which plans must name. "
     "Give a lane of customs `customs_lane = true`, or under `participants` the step `control`",
-    Gap.CUSTOMS_ID: "it would count as a customs lane, but its `post` is no border post. A yard has no `offer`, "
-    "`accept`, `control` or `customs_lane`. Give an inland lane of customs a `participant` that begins with your "
-    "authority's name",
+    Gap.CUSTOMS_ID: "it would count as a customs lane, but its id is not one of your authority. A yard has no "
+    "`offer`, `accept`, `control` or `customs_lane`. Give a lane of customs a `participant` that begins with your "
+    "authority's name, or that names its border `post`, such as kz/bakhty/lane-1",
 }
 
 

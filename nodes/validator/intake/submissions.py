@@ -37,6 +37,7 @@ from comity._nodes.validator.intake.pending import StatementQueue, TemporaryRefu
 from comity._nodes.validator.intake.precheck import precheck_payload
 from comity._nodes.validator.intake.rejection_limits import RejectionLimits
 from comity._nodes.validator.intake.submit_replies import REASON, ReplyQueue, malformed, to_result
+from comity._nodes.validator.intake.yard_places import YardPlaces
 from comity._nodes.validator.metrics import Metrics
 
 MAX_ITEMS = 4096
@@ -109,7 +110,9 @@ class SubmissionHandler:
         confirm: Callable[[], Awaitable[object]],
         traces: _TraceStarter | None = None,
         budgets: Budgets | None = None,
+        places: YardPlaces | None = None,
     ) -> None:
+        self._places = places
         self._budgets = budgets
         self._chain = chain
         self._checks = checks
@@ -282,9 +285,15 @@ class SubmissionHandler:
             replies.put(to_result(tag, TemporaryRefusal(False, "the same findings are being recorded", RETRY_MS)))
             return
 
+        places = self._places if statement.kind.startswith("registry.") else None
+        if places is not None:
+            places.queued(statement)
+
         def answered(result: object) -> None:
             if findings:
                 self._queued_findings.pop(findings, None)
+            if places is not None:
+                places.answered(statement)
             self._rejections.ended(issuer)
             if budgets is not None:
                 budgets.release(issuer, cost_bytes)
@@ -299,7 +308,10 @@ class SubmissionHandler:
 
     def _early_rejection(self, statement: Statement) -> Rejected | None:
         over_limit = None if self._budgets is None else self._budgets.expiry_rejection(statement)
-        return over_limit or precheck_payload(self._chain, statement)
+        rejection = over_limit or precheck_payload(self._chain, statement)
+        if rejection is None and self._places is not None and statement.kind.startswith("registry."):
+            return self._places.rejection(statement)
+        return rejection
 
     def _refuse_unbound(self, tag: int, statement: Statement, replies: ReplyQueue, attempt: _Attempt) -> None:
         """Refuse it without counting it against its issuer: anybody may have replayed it."""

@@ -43,7 +43,7 @@ def test_each_terminal_is_listed_with_what_it_lacks_until_none_is_left(gateway):
 
     change(gateway, "assign_steps", GATE, steps=["offer"])
     change(gateway, "assign_post", LOADING_YARD, post=ELEVATOR)
-    change(gateway, "assign_steps", remote, steps=["load", "control"])
+    change(gateway, "assign_post", remote, post="KZ/REMOTE@46800000,82600000")
     change(gateway, "revoke_all", RIVAL_YARD)
     assert gaps(gateway) == ({}, KZ_REGISTRAR)
 

@@ -14,6 +14,7 @@ from comity._contracts.equipment.subjects import escape_plate
 from tests.border_day.cheats.forgery import draw_sample, forge
 from tests.border_day.cheats.sides import FLEET, SIDES
 from tests.border_day.cheats.story import GOODS, STAGES
+from tests.support.connectors.clerk import fleet_of
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import colleague, declare_weather, lane
 from tests.support.contracts.today import versions_with
@@ -182,6 +183,7 @@ class Trip:
             state,
             p.now_ms,
             unstarted=unstarted if self.has_register else (),
+            last_start=fleet_of(self.home.carrier),
         )
         with suppress(NotRoutineError):
             if intent := judge.next_step(key, read_record(key.split("/")[0], p.state.get(key))[1]):

@@ -6,6 +6,7 @@ from unittest import mock
 from comity._api.client.receipt import Receipt
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.followers.agenda import Agenda
+from comity._api.connect.followers.last_starts import LastStart, LastStarts
 from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
 from comity._contracts.corridors.in_force import pilot_corridor
@@ -16,11 +17,23 @@ SEEDS, WHEAT = "120600", "100199"
 PLATE = "CN/新G12345"
 
 
+def fleet_of(carrier):
+    """Return a judge's `last_start` for which all equipment is this carrier's."""
+    return lambda _name: LastStart(0, "", carrier)
+
+
+class MemoryMeta(dict):
+    """As much of a connector's store as `LastStarts` needs for trips whose start is never undone."""
+
+    meta = dict.get
+    set_meta = dict.__setitem__
+
+
 class ClerkPost(MemoryPost):
     """The contracts with a real clerk, which is given each changed record as its follower would."""
 
-    def __init__(self, store, restarts):
-        super().__init__(8)
+    def __init__(self, store, restarts, escort):
+        super().__init__(escort)
         self.routine = Routine(
             dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_named_carrier=False, needs_attested_tare=False)), b"s", True
         )
@@ -28,6 +41,8 @@ class ClerkPost(MemoryPost):
         self.store = store
         self._restarts = restarts
         self._clerk = None
+        self.knows_fleet = True  # most tests are about other rules, so all equipment counts as the usual carrier's
+        self.follows_starts = True
 
     @property
     def client(self):
@@ -46,11 +61,15 @@ class ClerkPost(MemoryPost):
             self._session.ledger.client._obstacles.return_value = {"obstacles": []}
             self._clerk = clerk.RoutineClerk(self.routine, self._session, self.store, id)
             self._followed = {}
+            if self.knows_fleet:
+                self._clerk._last_starts = mock.Mock(of=fleet_of(STEPPE))
         agenda = Agenda(self.store)
         while True:
             for key, _ in self.state.records.items() - self._followed.items():
                 if key.startswith(("trip/", "escort/2")):
                     agenda.put(key)
+                if key.startswith("escort/2") and self.follows_starts and not self.knows_fleet:
+                    LastStarts(self.store).add(self.movement(key.partition("/")[2]))
             self._followed = dict(self.state.records)
             if not self._clerk.step():
                 _, left = self._session.ledger.client._report_routine.call_args.args
@@ -86,7 +105,7 @@ class ClerkPost(MemoryPost):
 
 
 @contextmanager
-def post_with_clerk(tmp_path, monkeypatch, *, restarts=False):
+def post_with_clerk(tmp_path, monkeypatch, *, restarts=False, escort=8):
     def sign(_, intent, __):
         statement = c.fake_statement(intent.kind, post.system, intent.subject, intent.payload, post.now_ms // 1000)
         signed.append(statement)
@@ -101,7 +120,7 @@ def post_with_clerk(tmp_path, monkeypatch, *, restarts=False):
 
     signed = []
     with closing(Store(tmp_path, durable=False)) as store:
-        post = ClerkPost(store, restarts)
+        post = ClerkPost(store, restarts, escort)
         monkeypatch.setattr(store, "get", post.state.get)
         monkeypatch.setattr(clerk.Signer, "sign", sign)
         monkeypatch.setattr(clerk, "send_in_order", send)

@@ -176,6 +176,7 @@ def _values(target, country):
         "exit_post": [c.plan()["exit_post"], _OTHER_POST],
         "entry_post": [c.plan()["entry_post"]],
         "route": [[_OTHER_POST]],
+        "yards": [["KZ/ELEVATOR-7"]],
         "corridor_m": [500],
         "escort.plan.guarantee": [{"reference": "G-1", "amount": 100, "currency": "KZT"}],
         "request": [target.subjects.get("trip", "TRIP-1")],

@@ -37,7 +37,7 @@ def versions_with(escort: int) -> dict[str, int]:
     """The newest versions that were released together with a version of `escort`."""
     versions = {**newest_versions(), "escort": escort}
     if escort < 12:
-        versions |= {"declaration": 6}
+        versions |= {"declaration": 6, "trip": 3, "equipment": 3}
         del versions["standing"]
     if escort < 11:
         versions |= {"document": 3, "weather": 1}

@@ -61,7 +61,7 @@ async def _judge(
         if last := max(causes, key=lambda entry: entry.index, default=None):
             movement = movements[key]
             event: VerdictEventView = {
-                **trip_event(movement, last),
+                **trip_event(movement, last, caller),
                 "state": movement.state,
                 "in_order": verdict["in_order"],
             }

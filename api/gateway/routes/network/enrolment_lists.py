@@ -20,6 +20,7 @@ from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.records import CodedMessage, Model
 from comity._api.gateway.queries import fetch_corridor
+from comity._api.gateway.records.terminals import all_yards
 from comity._api.gateway.routes.callers import AnyRegistrar
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -114,6 +115,7 @@ async def post_enrolment_list(
     sound = [each for each in listed if not each.problems]
     keys = [key for each in sound for key in (participant_key(each.id), key_index_key(each.kid))]
     records = await gateway.pool.records(keys) if keys else {}
+    yards = await all_yards(gateway) if any("post" in each.payload for each in sound) else []
     for each in sound:
         raw = records.get(participant_key(each.id))
         known = None if raw is None else decode_participant(raw)
@@ -127,7 +129,7 @@ async def post_enrolment_list(
         elif each.id.partition("/")[0] not in (country.lower(), caller.authority):
             each.problems["id"] = Message("enrol_list.id_prefix", country=country.lower(), authority=caller.authority)
         else:
-            mark_new_terminal(each, caller.authority, corridor)
+            mark_new_terminal(each, caller.authority, corridor, yards)
     return json_response({"rows": [_row(each, records) for each in listed]}, 200, NO_STORE)
 
 

@@ -19,6 +19,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.queries import fetch_corridor
 from comity._api.gateway.records.trip_filter import BillingFilterDep, scan_trips
+from comity._api.gateway.records.trip_requests import hide_reference
 from comity._api.gateway.records.trips import board_row, view_of
 from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
 from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, problems
@@ -145,7 +146,9 @@ async def get_certificates(
         is_wanted = board_row(listed).passes(post) and wanted.admits(listed)
         if not is_wanted:
             return []
-        return [BundledTrip.of(view_of(listed.value)) if index else BundledTrip(listed.key.partition("/")[2], {})]
+        if not index:
+            return [BundledTrip(listed.key.partition("/")[2], {})]
+        return [BundledTrip.of(hide_reference(caller, view_of(listed.value)))]
 
     scanned = 0
     async for _, listed in scan_trips(gateway, caller, wanted):

@@ -17,6 +17,7 @@ from comity._api.gateway.records.lists import BATCH_MAX_RECORDS, listed_records,
 from comity._api.gateway.records.orphaned_crossings import orphaned_crossings
 from comity._api.gateway.records.scales import scales_behind_stop
 from comity._api.gateway.records.summaries import Found, describe, found_by_key, scales_to_check, visible_to
+from comity._api.gateway.records.trip_requests import meant_subject
 from comity._api.gateway.records.trips import count_at_post
 from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
@@ -36,7 +37,6 @@ from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import contract_of, read_record
-from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.escort.rules.queries import expected_gross_g
 from comity._contracts.kernel.machine import ROLES, Contract, kind_parts
 from comity._contracts.official_documents.kinds import document_kinds
@@ -193,7 +193,7 @@ async def view_record(
     history_from: Annotated[int, Query(ge=0, le=2**53, description="`history_next` of the previous answer.")] = 0,
 ) -> Response:
     declared = _listed_contract(contract)
-    subject = ledger_subject(contract, subject)
+    subject = await meant_subject(gateway, caller, contract, subject)
     validate_identifier(declared.subject.parse, subject)
     if not await gateway.access.may_see_record(caller, contract, subject):
         raise Problem("not_found")

@@ -13,6 +13,7 @@ from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
 from comity._api.gateway.models.records import OfficialDocumentResponse, RecordDocument
+from comity._api.gateway.records.trip_requests import meant_subject
 from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -27,7 +28,6 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
-from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.reference.advice import advice_of, kinds_by_outcome
 from comity._contracts.reference.json_schema import payload_schemas
@@ -100,7 +100,7 @@ async def get_record(
     declared = contract_of(contract)
     if declared is None:
         raise Problem("not_found")
-    subject = ledger_subject(contract, subject)
+    subject = await meant_subject(gateway, caller, contract, subject)
     validate_identifier(declared.subject.parse, subject)
     if not await gateway.access.may_see_record(caller, contract, subject):
         raise Problem("not_found")

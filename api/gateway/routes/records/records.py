@@ -27,6 +27,7 @@ from comity._api.gateway.models.records import (
 from comity._api.gateway.records.lists import NO_LISTS, ListedPage, listed_page, listed_records, viewers_of
 from comity._api.gateway.records.summaries import visible_to
 from comity._api.gateway.records.trip_filter import ALL_TRIPS, TripFilterDep, trip_page
+from comity._api.gateway.records.trip_requests import hide_reference
 from comity._api.gateway.records.trips import by_key
 from comity._api.gateway.routes.callers import AnyParticipant, DeclarationViewer, MovementViewer
 from comity._api.gateway.routes.common import (
@@ -189,7 +190,8 @@ async def list_movements(
             )
         filters = "\n".join((gateway.config.origin, caller.id, DUE, f"{due_within_s}{post}"))
         page = await _due(gateway, caller, due_within_s, position_of(cursor, filters, gateway.cursors), limit, post)
-        return list_response("movements", page.views, page.next, filters, gateway.cursors)
+        views = [hide_reference(caller, each) for each in page.views]
+        return list_response("movements", views, page.next, filters, gateway.cursors)
     filters = "\n".join(
         (gateway.config.origin, caller.id, ",".join(wanted_states), carrier, *(("under way",) if under_way else ()))
     )
@@ -220,7 +222,14 @@ async def list_movements(
             gateway, caller, trips, after, limit, lambda each: wanted(decode_movement(each.value))
         )
         views = list(gateway.unreadable.map(by_key(listed), lambda trip: _view("escort", trip.value)).values())
-        return list_response("movements", views, following, filters, gateway.cursors, selection)
+        return list_response(
+            "movements",
+            [hide_reference(caller, each) for each in views],
+            following,
+            filters,
+            gateway.cursors,
+            selection,
+        )
     try:
         found = await listed_records(gateway, *list_query(MOVEMENTS, viewer=viewers, state=asked), after, limit, wanted)
         views = await _still_visible_views(gateway, caller, found.found)
@@ -229,7 +238,8 @@ async def list_movements(
         if problem.code not in NO_LISTS:
             raise
         page = await _scan_page(gateway, MOVEMENT_PREFIX, wanted_and_visible, after, limit)
-    return list_response("movements", page.views, page.next, filters, gateway.cursors, selection)
+    views = [hide_reference(caller, each) for each in page.views]
+    return list_response("movements", views, page.next, filters, gateway.cursors, selection)
 
 
 async def _still_visible_views(

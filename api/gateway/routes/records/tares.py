@@ -113,10 +113,11 @@ def next_step(listed: ListedTare, raw: bytes | None, officer: Principal) -> dict
     in_force = record.entry(officer.authority, attested=True)
     replaces_g = in_force.tare_g if in_force else None
     stated = dict(listed.particulars)
-    if in_force and in_force.tag:  # a list without tags removes none
-        stated.setdefault("tag", in_force.tag)
+    for name in ("tag", "carrier"):  # a list without them removes none
+        if kept := in_force and getattr(in_force, name):
+            stated.setdefault(name, kept)
     if proposal and proposal.proposed_by != officer.id:
-        if not _agrees(proposal, {"tag": "", **stated}):
+        if not _agrees(proposal, {"tag": "", "carrier": "", **stated}):
             return _faulty(Message("tare_list.colleague_differs"))
         return {"step": "attest", "payload": stated, "replaces_g": replaces_g}
     if own := proposal or in_force:

@@ -22,7 +22,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import DescribedRecord, Model, StepObstacle
 from comity._api.gateway.records.summaries import list_row
-from comity._api.gateway.records.terminals import premature_place
+from comity._api.gateway.records.terminals import all_yards, premature_place
 from comity._api.gateway.records.totals import expiring_bytes
 from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
@@ -53,6 +53,7 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.expiry_limit import expiry_fault, issuer_of_new_expiry
 from comity._contracts.queries.trial import Prediction, predict
+from comity._contracts.queries.yard_places import place_taken, placed_yard
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
@@ -171,7 +172,7 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
         height = 1 + (status.height if status else 0)
         refusals = await _over_expiry_limit(gateway, statements, hidden, status.expiry_limit_bytes if status else 0)
         for statement in statements if REGISTRAR in caller.roles else ():
-            if fault := await premature_place(gateway, statement):
+            if fault := await _rivals_place(gateway, statement) or await premature_place(gateway, statement):
                 refusals[statement.id] = fault
 
         def run(state: StateView) -> list[Prediction]:
@@ -200,6 +201,12 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
             results[-1] |= await predicted_verdicts(gateway, caller, first.before, last.record, last.freeing)
     results += [{"result": "undisclosed"}] * (len(statements) - len(results))
     return json_response({"results": results}, 200, NO_STORE)
+
+
+async def _rivals_place(gateway: Gateway, statement: Statement) -> tuple[Outcome, str] | None:
+    """Return the refusal that validators would give a yard at another firm's place, or None."""
+    yard = await evaluate_on_snapshot(gateway, lambda state: placed_yard(WorkingSet(state), statement))
+    return None if yard is None else place_taken(yard, await all_yards(gateway))
 
 
 async def _over_expiry_limit(

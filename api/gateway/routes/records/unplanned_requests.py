@@ -11,6 +11,8 @@ connector reports there.
 | A declaration does not name the carrier, or does not exist. | Its declarant names the carrier. |
 | A declaration is not released, or not recognised. | The customs service whose decision is missing. |
 | The request fits no route or several, or lacks its containers or `manned`. | The carrier requests the trip again. |
+| Its firms have several yards in one country, and it chooses none. | The carrier requests it again, with the yard. |
+| The equipment is not known as the carrier's, or a yard is not listed. | An officer plans or declines it. |
 | The vehicle has a plan that has not started. | The carrier starts that trip, or an officer cancels it. |
 | No route is agreed, the receiver is not listed, or anything else. | An officer plans or declines it. |
 

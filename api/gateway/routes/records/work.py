@@ -29,6 +29,7 @@ from comity._api.gateway.records.lists import ListedRecords, listed_records, vie
 from comity._api.gateway.records.orphaned_crossings import orphan_task, orphaned_crossings
 from comity._api.gateway.records.summaries import Found, bare_row, describe, found_by_key, scales_to_check, visible_to
 from comity._api.gateway.records.totals import onward_loads_of
+from comity._api.gateway.records.trip_requests import meant_subject
 from comity._api.gateway.records.trips import count_at_post, last_movement_ms
 from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
 from comity._api.gateway.routes.common import (
@@ -47,7 +48,6 @@ from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, FlowDep, 
 from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
-from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.identifiers import IdentifierError
@@ -388,7 +388,7 @@ async def get_possible(
     declared = contract_of(contract)
     if declared is None:
         raise Problem("not_found")
-    subject = ledger_subject(contract, subject)
+    subject = await meant_subject(gateway, caller, contract, subject)
     try:
         declared.subject.parse(subject)
     except IdentifierError as error:

@@ -8,6 +8,7 @@ from comity._api.connect.routine.decision import RoutineJudge
 from comity._api.connect.routine.sampling import is_kept_back, is_selected, is_selected_and_unstarted
 from comity._contracts.catalogue import read_record
 from comity._contracts.corridors.in_force import pilot_corridor
+from tests.support.connectors.clerk import fleet_of
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import attest, second_answers
 from tests.support.harnesses.lane_on_contracts import LanePost
@@ -40,8 +41,9 @@ def taken(p, key, who=KZ_SYSTEM, rules=None, others=(), unstarted=()):
     rules = rules or routine()
     selected = [each for each in map(p.movement, others) if is_selected_and_unstarted(rules, each, p.now_ms)]
     kept = [each for each in map(p.movement, others) if is_kept_back(each, p.now_ms)]
+    authority, countries = who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}
     judge = RoutineJudge(
-        rules, who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}, p.state, p.now_ms, selected, kept, unstarted
+        rules, authority, countries, p.state, p.now_ms, selected, kept, unstarted, last_start=fleet_of(STEPPE)
     )
     try:
         intent = judge.next_step(key, read_record(key.split("/")[0], p.state.get(key))[1])
@@ -289,7 +291,9 @@ def test_a_plan_names_the_yards_of_its_own_firms_at_each_end_of_the_route(p):
     mill, rival = "CN/MILL@46740000,82950000", "KZ/RIVAL@46710000,82710000"
     yards = {AGRO: (mill, elevator), STEPPE: (depot, elevator, "UZTAS"), SILK: (rival,)}
 
-    assert taken(p, requested(p), rules=routine(yards=yards)) == "escort.plan"
+    key = requested(p, yards=["KZ/ELEVATOR", "KZ/DEPOT"])
+
+    assert taken(p, key, rules=routine(yards=yards)) == "escort.plan"
 
     plan = p.movement(p.last_statement.sub).plan
     assert plan.route[:3] == (elevator, depot, plan.exit_post)

@@ -26,15 +26,15 @@ def test_a_yard_with_a_place_of_its_own_is_installed():
 
 def test_an_inland_lane_of_customs_needs_an_id_of_the_authority():
     inland = f"{YARD}customs_lane = true\n"
-    assert "its `post` is no border post" in apply(AT_THE_POST, inland, status=2)
+    assert "its id is not one of your authority" in apply(AT_THE_POST, inland, status=2)
 
     apply(YARD, f'{YARD}participant = "ru-fts/inland/scale"\n')
 
 
 def test_another_participant_that_is_a_terminal_needs_its_steps():
     FILE.write_text(
-        f'{FILE.read_text()}\n[participants."ru/scanner"]\nroles = ["terminal"]\npublic_key = "firm.key.pub"\n'
+        f'{FILE.read_text()}\n[participants."ru-fts/scanner"]\nroles = ["terminal"]\npublic_key = "firm.key.pub"\n'
     )
-    assert "ru/scanner: a terminal needs its `steps`" in apply(status=2)
+    assert "ru-fts/scanner: a terminal needs its `steps`" in apply(status=2)
 
     apply('roles = ["terminal"]\n', 'roles = ["terminal"]\nsteps = ["control"]\n')

@@ -5,10 +5,11 @@ import pytest
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.chain.chain import Chain
 from comity._nodes.validator.intake.precheck import precheck_payload
+from comity._nodes.validator.intake.yard_places import YardPlaces
 from tests.support.contracts import corridor as c
 from tests.support.contracts.chained_ledger import founding_versions
 from tests.support.harnesses.indexed_post import IndexedPost
-from tests.support.harnesses.memory_post import CN_REGISTRAR, KZ, KZ_REGISTRAR
+from tests.support.harnesses.memory_post import CN_REGISTRAR, KZ, KZ_REGISTRAR, present
 
 NAME = "kz/scale/new"
 PLACE, BORDER_POST = "KZ/ELEVATOR-7@46700000,82700000", "KZ/BAKHTY@46672000,82735000"
@@ -42,6 +43,8 @@ def refusal_of(post, event, payload, name=NAME):
         (YARD | {"steps": ["load", "offer"]}, "a yard gets no offer"),
         (YARD | {"steps": ["accept"]}, "a yard gets no offer"),
         (YARD | {"steps": ["load", "control"]}, "a yard gets no offer"),
+        (STEPLESS | {"steps": ["load", "seal", "control"]}, "a yard gets no offer"),
+        (LANE, "names its border post"),
     ],
 )
 def test_an_incomplete_terminal_is_refused(fields, advice):
@@ -51,9 +54,45 @@ def test_an_incomplete_terminal_is_refused(fields, advice):
     assert advice in refusal.detail
 
 
-@pytest.mark.parametrize("fields", [YARD, LANE, STEPLESS | {"steps": ["offer"]}, {"roles": ["truck"]}])
+@pytest.mark.parametrize("fields", [YARD, {"roles": ["truck"]}])
 def test_a_complete_enrolment_is_proposed(fields):
     assert refusal_of(IndexedPost(), "enrol", enrolment(fields)) is None
+
+
+@pytest.mark.parametrize(
+    ("name", "fields"), [("kz/bakhty/lane-1", LANE), ("kz-kgd/lane-1", LANE), ("kz-kgd/mobile", LANE | {"post": None})]
+)
+def test_customs_get_their_steps(name, fields):
+    assert refusal_of(IndexedPost(), "enrol", present(enrolment(fields)), name) is None
+
+
+def place_refusal(post, name, event="enrol", payload=None, places=None):
+    payload = payload or {"key": c.key_of(name).cose_key, **YARD}
+    statement = c.fake_statement(f"registry.{event}", KZ_REGISTRAR, name, payload, post.now_ms // 1000)
+    places = places or YardPlaces(post.chain.state, post.records)
+    refusal = places.rejection(statement)
+    places.queued(statement)
+    return refusal and refusal.detail
+
+
+def test_a_place_belongs_to_one_firm():
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(YARD))
+    other = {"key": c.key_of("kz/rival/scale").cose_key, **YARD, "post": "KZ/ELEVATOR-9@46710000,82710000"}
+    post.must("registry.enrol", KZ_REGISTRAR, "kz/rival/scale", other)
+    moved = {"post": "KZ/ELEVATOR-7@46700001,82700000", "reason": "It has moved."}
+
+    assert place_refusal(post, "kz/scale/second") is None
+    assert f"belongs to the firm of {NAME}" in place_refusal(post, "kz/rival/gate")
+    assert f"belongs to the firm of {NAME}" in place_refusal(post, "kz/rival/scale", "assign_post", moved)
+
+
+def test_a_place_is_taken_while_its_enrolment_is_being_ordered():
+    post = IndexedPost()
+    places = YardPlaces(post.chain.state, post.records)
+
+    assert place_refusal(post, "kz/scale-7", places=places) is None
+    assert "kz/scale-7" in place_refusal(post, "kz/scale-9", places=places)
 
 
 @pytest.mark.parametrize(("name", "is_refused"), [("kz-kgd/ayagoz/scale-1", False), ("kz/kz-kgd/scale-1", True)])

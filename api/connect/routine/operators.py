@@ -1,0 +1,50 @@
+"""Decides whether a request names only its sender's own equipment.
+
+### Whose truck it is
+
+A plan occupies its vehicle, so a rival's request, or a mistyped plate, must not get one. The connector plans a tractor,
+a trailer or a container only for:
+
+- the carrier that its [attested entry](docs/reference/readings.md#the-register-of-vehicles) on this side names; or
+- the carrier of its last started trip, unless the entry has named a carrier since then.
+
+A container that one of the request's declarations names needs neither. A truck's computer must not have made its last
+trip for another carrier, unless it comes with the same tractor.
+
+An officer plans any other request. Its carrier gets the same answer whether or not the equipment has a trip. After that
+trip has started, the equipment counts as that carrier's.
+"""
+
+from collections.abc import Callable, Sequence
+
+from comity._api.connect.followers.last_starts import LastStart
+from comity._api.connect.routine.unplanned import NotPlannedError
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.equipment.record import attested_entry
+from comity._contracts.escort.trip_request import Trip
+from comity._contracts.kernel.working_set import WorkingSet
+
+LastStartOf = Callable[[str], LastStart | None]  # by plate, container number or the id of a truck's computer
+
+
+def check_operator(request: Trip, declarations: Sequence[Declaration], working: WorkingSet, last: LastStartOf) -> None:
+    """Raise NotRoutineError unless all equipment that a request would occupy is its carrier's."""
+    terms = request.view()["terms"]
+    declared = {number for each in declarations for number in each.content.containers}
+    plates = filter(None, (request.vehicle, terms.get("trailer")))
+    for name in (*plates, *(each for each in terms.get("containers", ()) if each not in declared)):
+        operators = _operators(name, request.departure, working, last(name))
+        if request.carrier not in operators:
+            detail = f"it is known as that of {' and '.join(operators)}" if operators else "it has no known carrier"
+            raise NotPlannedError("operator", name, detail=detail)
+    start = last(terms["truck"]) if "truck" in terms else None
+    if start and start.carrier != request.carrier and start != last(request.vehicle):
+        raise NotPlannedError("operator", terms["truck"], detail=f"it is known as that of {start.carrier}")
+
+
+def _operators(name: str, authority: str, working: WorkingSet, start: LastStart | None) -> list[str]:
+    entry = attested_entry(working, authority, name)
+    if entry is None or not entry.carrier:
+        return [start.carrier] if start else []
+    is_lent = start is not None and start.time_ms > entry.recorded_ms and start.carrier != entry.carrier
+    return [entry.carrier, start.carrier] if start and is_lent else [entry.carrier]
