@@ -8,10 +8,10 @@ from comity._api.connect.content import ContentOpener
 from comity._api.connect.followers.agenda import Agenda
 from comity._api.connect.followers.events import RecordEvent, is_wanted
 from comity._api.connect.followers.follower import EventSink
-from comity._api.connect.followers.last_starts import LastStarts
 from comity._api.connect.followers.log_follower import LogFollower
 from comity._api.connect.followers.records import Records
 from comity._api.connect.followers.stream_follower import StreamFollower
+from comity._api.connect.followers.trip_index import TripIndex
 from comity._api.connect.inputs.decider import Judge
 from comity._api.connect.inputs.exports import ExportPlanner
 from comity._api.connect.inputs.identity import Identifier
@@ -124,7 +124,7 @@ class Session:
                 links.add_version(ucr, version)
         for key in {each.key for each in events}:
             inbox.wake(key)
-        LastStarts(store).follow(events)  # routine steps may be turned on later
+        TripIndex(store).follow(events)  # routine steps may be turned on later
         if self.config.routine is not None:
             Agenda(store).follow(events)
 

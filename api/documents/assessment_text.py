@@ -63,15 +63,18 @@ def answers(assessment: Assessment, language: str = "en", *, is_known_kind: bool
         wording = "no_document"
     # A later change can be adverse, so a file that is out of date shows only what was in order.
     was_in_order = in_order is InOrder.YES and current is Current.NO
+    verdict = "outdated" if was_in_order else "resolved" if has_resolved else in_order
+    post = _post_to_ask(assessment, language)
     return [
         answer("authentic", "authentic.attached", None)
         if assessment.pdf
         else answer("authentic", "authentic.yes", True),
         answer(
             "in_order",
-            f"in_order.{'outdated' if was_in_order else 'resolved' if has_resolved else in_order}",
+            "in_order.other_load" if post else f"in_order.{verdict}",
             None if was_in_order else {InOrder.YES: True, InOrder.NO: False}.get(in_order),
             tuple(remark_text(each, language) for each in assessment.remarks),
+            post=post,
         ),
         answer(
             "current",
@@ -83,6 +86,15 @@ def answers(assessment: Assessment, language: str = "en", *, is_known_kind: bool
             compared=time_text(min((each.as_of_ms for each in comparisons), default=0), 0),
         ),
     ]
+
+
+def _post_to_ask(assessment: Assessment, language: str) -> str:
+    """Return the post of entry, if a single crossing waits only for a doubt about other loads to end."""
+    awaited = {each.topic for each in assessment.remarks if each.severity is Severity.PENDING and not each.resolved}
+    is_only_doubt = assessment.in_order is InOrder.NOT_YET and awaited == {"objection"}
+    return (
+        _place(assessment.crossings[0].entry_post, language) if is_only_doubt and len(assessment.crossings) == 1 else ""
+    )
 
 
 def _change_text(key: str, language: str) -> str:

@@ -39,12 +39,8 @@ export function lead({ crossings, signers }, language) {
 
 function crossingLines(crossing, language) {
   const { mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms, is_closed, masses_g } = crossing;
-  const place = ({ code, names }) => {
-    const name = names[language] ?? names.en;
-    return name ? `${name} (${code.slice(0, 2)})` : code;
-  };
   const linesOf = (each) => [goodsLine(each, language), importLine(each.imported, language)];
-  const way = { exit: place(exit_post), entry: place(entry_post) };
+  const way = { exit: placeText(exit_post, language), entry: placeText(entry_post, language) };
   return [
     say(language, "answer.truck", { vehicle, carrier, mrn }),
     ...(crossing.request ? [say(language, "answer.request", { request: crossing.request })] : []),
@@ -110,6 +106,19 @@ function goodsLine(goods, language) {
   return say(language, "answer.goods", { ucr, each });
 }
 
+function placeText({ code, names }, language) {
+  const name = names[language] ?? names.en;
+  return name ? `${name} (${code.slice(0, 2)})` : code;
+}
+
+// Return the post of entry, if a single crossing waits only for a doubt about other loads to end.
+function postToAsk({ in_order, remarks, crossings }, language) {
+  const awaited = remarks.filter(({ severity, resolved }) => severity === "pending" && !resolved);
+  const isOnlyDoubt =
+    in_order === "not_yet" && awaited.length > 0 && awaited.every(({ topic }) => topic === "objection");
+  return isOnlyDoubt && crossings.length === 1 ? placeText(crossings[0].entry_post, language) : "";
+}
+
 // Return whether a file is authentic, in order and current. `is_good` is null if an answer is neither good nor bad.
 export function answers(assessment, language, isKnownKind = true) {
   const { authentic, in_order, current, remarks, comparisons, as_of_ms, pdf } = assessment;
@@ -134,13 +143,15 @@ export function answers(assessment, language, isKnownKind = true) {
   const wording = current === "no" && changed.some((key) => key.startsWith("document/")) ? "no_document" : current;
   // A later change can be adverse, so a file that is out of date shows only what was in order.
   const wasInOrder = in_order === "yes" && current === "no";
+  const post = postToAsk(assessment, language);
   return [
     pdf ? answer("authentic", "authentic.attached", null) : answer("authentic", "authentic.yes", true),
     answer(
       "in_order",
-      `in_order.${wasInOrder ? "outdated" : hasResolved ? "resolved" : in_order}`,
+      `in_order.${post ? "other_load" : wasInOrder ? "outdated" : hasResolved ? "resolved" : in_order}`,
       wasInOrder ? null : ({ yes: true, no: false }[in_order] ?? null),
       remarks.map((each) => remarkText(each, language)),
+      { post },
     ),
     answer(
       "current",

@@ -65,6 +65,19 @@ def has_unconfirmed_conflict(record: Declaration) -> bool:
     return not all(_is_confirmed(record, conflict.imports) for conflict in import_conflicts(record))
 
 
+def refusals_released_since(record: Declaration) -> Iterator[str]:
+    """Yield each refusal whose truck a later release names, until a remark says that goods stay refused.
+
+    A national receipt cannot say that a cancellation only corrects a mistake.
+    """
+    refusals = [each for each in record.all_imports if each.state == CANCELLED and each.movements]
+    for refusal in refusals:
+        later = (each for each in releases_of(record) if each.since_ms >= refusal.since_ms)
+        own = [each for each in later if not {*(each.movements or ())}.isdisjoint(refusal.movements or ())]
+        if own and not _is_confirmed(record, (refusal, *own)):
+            yield refusal.number
+
+
 def differing_numbers(record: Declaration, working: WorkingSet) -> Iterator[str]:
     """Yield each import that is refused or examined here but not on another export, until a remark confirms that."""
     is_released_again = bool(record.all_imports) and is_released_whole(record)

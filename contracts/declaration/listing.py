@@ -4,7 +4,11 @@ from collections.abc import Iterator
 
 from comity._contracts.declaration.additions import UNDER_CONTROL
 from comity._contracts.declaration.export_trucks import truck_count
-from comity._contracts.declaration.import_conflicts import differing_numbers, has_unconfirmed_conflict
+from comity._contracts.declaration.import_conflicts import (
+    differing_numbers,
+    has_unconfirmed_conflict,
+    refusals_released_since,
+)
 from comity._contracts.declaration.import_coverage import (
     FIRST_ASSIGNING_VERSION,
     import_questions,
@@ -52,6 +56,8 @@ def _import_tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
         yield Task.of(["release_import", "cancel_import"], record.partner, (OFFICER, SYSTEM))
     if possible_refusals(record):
         yield Task.of(["cancel_import"], record.partner, (OFFICER, SYSTEM), "possible_refusal")
+    for number in refusals_released_since(record):
+        yield Task.of(["assign_import", "note"], record.partner, (OFFICER, SYSTEM), "released_since", about=number)
     if has_unconfirmed_conflict(record):
         yield Task.of(["amend_import", "note"], record.partner, (OFFICER, SYSTEM), "import_conflict")
 

@@ -1,6 +1,6 @@
 """What the importing side must see to free the trucks of an export, and its task to do so."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from comity._contracts.declaration import objections
@@ -38,29 +38,43 @@ def describe(objection: Objection) -> str:
     return f"{text} ({objection.reason_code})" if objection.reason_code else text
 
 
-def crossed_trucks(export: Declaration, working: WorkingSet) -> list[Movement]:
-    """Return them in the order of their handovers. An export lists the trucks under way, and its latest exits."""
+def crossed_trucks(export: Declaration, working: WorkingSet, mrns: Iterable[str] = ()) -> list[Movement]:
+    """Return them in the order of their handovers. An export lists only the trucks under way and its latest exits, so
+    `mrns` can add earlier ones.
+    """
     # All are read, so that a gateway fetches them together.
-    trucks = [load_movement(working, mrn) for mrn in listed_trucks(export)]
-    crossed = (truck for truck in trucks if truck and handover_ms(truck) is not None)
-    return sorted(crossed, key=lambda truck: handover_ms(truck) or 0)
+    trucks = [load_movement(working, mrn) for mrn in dict.fromkeys((*listed_trucks(export), *mrns))]
+    own = (truck for truck in trucks if truck and export.ucr in dict(truck.plan.declarations))
+    return sorted((truck for truck in own if handover_ms(truck) is not None), key=lambda truck: handover_ms(truck) or 0)
 
 
-def review_objections(export: Declaration, working: WorkingSet) -> ObjectionReview:
-    total, listed = objections.load_objections(working, export.ucr)
+def open_objections(export: Declaration, working: WorkingSet) -> list[Objection]:
+    listed = objections.load_objections(working, export.ucr).listed
     freeing = objections.load_freeing(working, export.ucr)
-    refused = objections.refused_trucks(export)
-    if freeing.has_closed(total):
-        return ObjectionReview(total, [], [])
     standing = [each for each in listed if not freeing.has_closed(each.number)]
+    if len(standing) == objections.OBJECTIONS_LISTED and not freeing.has_closed(standing[0].number - 1):
+        standing.insert(0, Objection(0, objections.EARLIER_RETURN))  # the list may have dropped some
     if not freeing.has_closed(freeing.last_refusal):
-        standing += [Objection(0, objections.REFUSAL, mrn) for mrn in sorted(refused)]
-    standing_of_export = project_export(export, working)
-    waiting = [
+        standing += [Objection(0, objections.REFUSAL, mrn) for mrn in sorted(objections.refused_trucks(export))]
+    return standing
+
+
+def trucks_in_doubt(export: Declaration, trucks: Iterable[Movement], working: WorkingSet) -> list[str]:
+    standing, freeing = project_export(export, working), objections.load_freeing(working, export.ucr)
+    refused = objections.refused_trucks(export)
+    return [
         truck.plan.mrn
-        for truck in crossed_trucks(export, working)
-        if is_in_doubt(truck, TruckExport(export.ucr, standing_of_export, truck.plan.mrn in refused), freeing)
+        for truck in trucks
+        if is_in_doubt(truck, TruckExport(export.ucr, standing, truck.plan.mrn in refused), freeing)
     ]
+
+
+def review_objections(export: Declaration, working: WorkingSet, mrns: Iterable[str] = ()) -> ObjectionReview:
+    total = objections.load_objections(working, export.ucr).total
+    if objections.load_freeing(working, export.ucr).has_closed(total):
+        return ObjectionReview(total, [], [])
+    standing = open_objections(export, working)
+    waiting = trucks_in_doubt(export, crossed_trucks(export, working, mrns), working)
     if waiting and not standing:
         standing = [Objection(0, objections.EARLIER_RETURN)]
     return ObjectionReview(total, standing, waiting)

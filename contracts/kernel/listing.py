@@ -31,6 +31,7 @@ TASK_REASONS = {
         "goods of {about} went home, and may have crossed on {detail}; refuse the trucks that have them, "
         "then add a remark"
     ),
+    "released_since": "a later release names a truck that {about} refuses; lift the refusal, or quote it in a remark",
     "import_conflict": "the figures contradict the export; a remark that quotes the import's number confirms them",
     "shared_import_differs": "{about} covers other exports; decide there too, or quote it in a remark if they differ",
     "check_producers": "check that each item of the goods list has an approved producer",

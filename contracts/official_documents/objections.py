@@ -58,6 +58,14 @@ def is_objected_to(working: WorkingSet, document: str) -> bool:
 # Each of the following takes a document with its replacements, oldest first, and yields a distinct text for each fact.
 
 
+def held_against(chain: Sequence[OfficialDocument], *, counts_own_stop: bool, counts_samples: bool) -> Iterator[str]:
+    yield from standing_findings(chain)
+    if counts_own_stop or chain[-1].partner in stopping_sides(chain[-1]):
+        yield from standing_stops(chain)
+    if counts_samples:
+        yield from awaited_results(chain)
+
+
 def standing_findings(chain: Sequence[OfficialDocument]) -> Iterator[str]:
     return (statement.hex() for record in chain for statement in _open_findings(record).values())
 

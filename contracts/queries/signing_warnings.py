@@ -14,6 +14,9 @@ from comity._contracts.escort.rules.second_source import withdrawn_sources
 from comity._contracts.escort_views.listing import explain_withdrawal
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents.kinds import GOODS
+from comity._contracts.official_documents.objections import held_against
+from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.terminal_steps import is_yard
 from comity._contracts.registry.withdrawn_signers import withdrawal_of
@@ -24,6 +27,7 @@ YARD_NAMED_LIKE_CUSTOMS = (
     "a certificate can take this yard for customs, because its id begins with the authority's name; "
     "enrol a private yard under another id"
 )
+IN_DOUBT = "other trucks of the export would be not yet in order until the importing side frees them"
 
 
 def signing_warnings(working: WorkingSet, statement: Statement, before: Any, after: Any) -> Iterator[str]:
@@ -43,6 +47,14 @@ def signing_warnings(working: WorkingSet, statement: Statement, before: Any, aft
             yield YARD_NAMED_LIKE_CUSTOMS
     elif isinstance(before, Movement):
         yield from _of_movement(working, statement, before, after)
+    elif isinstance(before, OfficialDocument) and _objections_to(after) - _objections_to(before):
+        yield IN_DOUBT  # the objection is recorded only at the export's next handover
+
+
+def _objections_to(document: OfficialDocument) -> set[str]:
+    is_for_lot = not document.mrn
+    facts = held_against([document], counts_own_stop=is_for_lot, counts_samples=is_for_lot)
+    return set(facts) if document.applies_to == GOODS else set()
 
 
 def _of_retraction(working: WorkingSet, statement: Statement, notes: tuple[Note, ...]) -> Iterator[str]:

@@ -27,7 +27,7 @@ from comity._contracts.escort.timeline import (
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.standing.rows import decode_row
 
-_STEPS_HOME = ("cancelled", "handover_refused", "sent_back", "returned", "aborted")
+STEPS_HOME = ("cancelled", "handover_refused", "sent_back", "returned", "aborted")
 _NEVER_MS = 2**63
 _SCALE_ERROR_PERCENT = 1
 _DROPPED_RETURNS_KEPT = 128  # earlier ones are merged, which can only widen a doubt
@@ -65,7 +65,7 @@ def refusal_doubt_ms(export: Declaration, trips: WorkingSet) -> int | None:
         sent_back = (step for step in timeline_of(trip).steps if step.what == "sent_back" and not step.void)
         times_ms += [_earliest_ms(trip, step) for step in sent_back]
         if _may_have_left_part(trip, export.ucr, trips):
-            times_ms.append(_loading_ms(trip))
+            times_ms.append(loading_ms(trip))
     return min(times_ms, default=None)
 
 
@@ -79,7 +79,7 @@ def returned_goods(ucr: str, trips: WorkingSet) -> tuple[tuple[int, int], ...]:
             found.append((objection.number, 0))
         else:
             left_ms = goods_left_ms(trip, ucr, trips)
-            found.append((objection.number, _loading_ms(trip) if left_ms is None else left_ms))
+            found.append((objection.number, loading_ms(trip) if left_ms is None else left_ms))
     return tuple(found)
 
 
@@ -98,10 +98,10 @@ def _dropped_returns(ucr: str, last_number: int, trips: WorkingSet) -> list[tupl
 def goods_left_ms(trip: Movement, ucr: str, trips: WorkingSet) -> int | None:
     """Return when a trip first left goods of an export at home or was sent there, or None if it never did."""
     timeline = timeline_of(trip)
-    times_ms = [_earliest_ms(trip, step) for step in timeline.steps if step.what in _STEPS_HOME]
+    times_ms = [_earliest_ms(trip, step) for step in timeline.steps if step.what in STEPS_HOME]
     # A ruling states what happened on paper, which may have been long before its steps.
     if (times_ms and timeline.rulings) or _may_have_left_part(trip, ucr, trips):
-        times_ms.append(_loading_ms(trip))
+        times_ms.append(loading_ms(trip))
     return min(times_ms, default=None)
 
 
@@ -110,12 +110,12 @@ def _earliest_ms(trip: Movement, step: Step) -> int:
     is_late = step.happened_ms < step.recorded_ms
     others = (each for each in timeline_of(trip).steps if each.statement != step.statement)
     is_overtaken = is_late and step.statement and any(each.happened_ms == step.happened_ms for each in others)
-    return _loading_ms(trip) if is_overtaken else step.happened_ms
+    return loading_ms(trip) if is_overtaken else step.happened_ms
 
 
 def _may_have_left_part(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     """Return whether a truck may have left goods of an export at home, even if it has made them up since."""
-    timeline, loaded_ms = timeline_of(trip), _loading_ms(trip)
+    timeline, loaded_ms = timeline_of(trip), loading_ms(trip)
     abroad_ms = (each.recorded_ms for each in timeline.custody if each.authority == trip.plan.destination)
     crossed_ms = next(abroad_ms, _NEVER_MS)
     at_home = (each for each in timeline.amendments if loaded_ms <= each.happened_ms and each.recorded_ms <= crossed_ms)
@@ -123,14 +123,14 @@ def _may_have_left_part(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     has_dropped_entries = len(timeline.amendments) >= MAX_DECISIONS_KEPT
     return (
         has_dropped_entries
-        or _has_other_load(trip)
+        or has_other_load(trip)
         or _is_short(trip, ucr, trips)
         or any(_may_take_off(each, ucr, has_only_own_removals) for each in at_home)
         or any(_may_show_loss(each) and each.recorded_ms < crossed_ms for each in timeline.findings)
     )
 
 
-def _has_other_load(trip: Movement) -> bool:
+def has_other_load(trip: Movement) -> bool:
     """Return whether the truck was loaded again, unless that only repeated the load within a scale's error."""
     loads = [each for each in timeline_of(trip).readings if each.event == "load"]
     if len(loads) < 2:
@@ -176,7 +176,7 @@ def _may_show_loss(finding: Finding) -> bool:
     return finding.kind in ("quantity", "container_missing")
 
 
-def _loading_ms(trip: Movement) -> int:
+def loading_ms(trip: Movement) -> int:
     timeline = timeline_of(trip)
     loaded_ms = next((step.happened_ms for step in timeline.steps if step.what == "loaded"), trip.plan.planned_ms)
     return min((loaded_ms, *(ruling.happened_ms for ruling in timeline.rulings)))

@@ -22,7 +22,8 @@ all its trucks are in doubt.
 A trip that is given up with the reason `vehicle_fault`, `equipment_fault`, `outage`, `data_error` or `checked` is no
 objection. Neither is a lower mass with one of those reasons, `natural_change` or `quantity_differs`. But both count if
 the trip awaits a laboratory then, or ever has findings. A trip that has not started counts only if it has findings, and
-is cancelled or then made lighter. A satisfactory result frees no truck.
+is cancelled or then made lighter. The dry run of a statement warns of its objection. A doubt ends only with a freeing,
+which [the connector](docs/reference/routine-steps.md#freeing-trucks) signs if the cause has provably ended.
 """
 
 from collections.abc import Iterator

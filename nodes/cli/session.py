@@ -23,6 +23,7 @@ from comity._nodes.cli.connection import (
     signer_options,
 )
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
+from comity._nodes.cli.lot_question import decide_with_lot
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
@@ -89,8 +90,13 @@ class Session:
     def sign(self, kind: str, subject: str, payload: Mapping[str, Any]) -> Receipt:
         """Sign a statement without the fields that are None, and wait until it is final."""
         given: Any = {name: value for name, value in payload.items() if value is not None}
-        statement = signed_statement(private_key(self.key), kind, self.participant, subject, given, client=self.client)
-        return send_one(self.client, statement.raw)
+        return decide_with_lot(self.client, kind, subject, given, self._sign)
+
+    def _sign(self, kind: str, subject: str, payload: Any) -> Receipt:
+        key = private_key(self.key)
+        return send_one(
+            self.client, signed_statement(key, kind, self.participant, subject, payload, client=self.client).raw
+        )
 
     def send(self, kind: str, subject: str, payload: Mapping[str, Any], done: str) -> None:
         """Sign a statement, and report it."""

@@ -55,11 +55,11 @@ _TERMINAL_REMEDIES: Mapping[str, tuple[str, tuple[str, ...]]] = {
     ),
     "place": (
         "is a yard that can sign for other yards' trucks. First name its own place in new plans, as with "
-        "routine.plan.yards, and then assign it. If it belongs to customs, add the step control instead.",
+        "routine.plan.yards, and then assign it. If it belongs to customs, enrol it anew with the step control.",
         ("assign-post", "--post", "PLACE"),
     ),
     "customs_id": (
-        "counts as a customs lane, although its place is no border post. If it is a yard, give it its steps without "
+        "counts as a customs lane, although its id is not your authority's. If it is a yard, give it its steps without "
         "offer, accept and control. If it belongs to customs, enrol it under an id that begins with your authority's "
         "name instead, and then revoke this one.",
         ("assign-steps", "--step", "STEP"),

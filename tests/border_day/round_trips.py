@@ -18,7 +18,7 @@ from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.shell import state_file
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.errors import NotRoutineError
-from comity._api.connect.followers.last_starts import LastStarts
+from comity._api.connect.followers.trip_index import TripIndex
 from comity._api.connect.routine.decision import RoutineJudge
 from comity._api.connect.routine.referrals import referral_of
 from comity._api.connect.routine.sampling import is_kept_back
@@ -227,11 +227,11 @@ class RoundTrips(Day):
         unstarted = [each for each in ledger.open_movements() if each.timeline.phase == "planned"]
         watched = (), [each for each in unstarted if is_kept_back(each, ledger.now_ms)], unstarted
         authority, countries = who.split("/")[0], {"kz-kgd": "KZ", "cn-gacc": "CN"}
-        starts = LastStarts(MemoryMeta())
+        starts = TripIndex(MemoryMeta())
         if step == "plan" and truck.mrn:  # it returns with the containers of its first trip
             starts.add(ledger.movement(truck.mrn))
         judge = RoutineJudge(
-            self.routine, authority, countries, ledger.state, ledger.now_ms, *watched, last_start=starts.of
+            self.routine, authority, countries, ledger.state, ledger.now_ms, *watched, last_start=starts.last_start
         )
         try:
             if (intent := judge.next_step(key, read_record(key.split("/")[0], ledger.state.get(key))[1])) is None:

@@ -108,7 +108,7 @@ OWN_LISTS = {
     "api/client/sdk/fields.py:_SEALING_CALLS": OF_ONE_PROGRAM,
     "api/connect/config.py:ROUTINE_STEPS": OF_ONE_PROGRAM,
     "api/connect/followers/agenda.py:_MOVEMENT_STEPS": OF_ONE_PROGRAM,
-    "api/connect/followers/last_starts.py:_KINDS": OF_ONE_PROGRAM,
+    "api/connect/followers/trip_index.py:_KINDS": OF_ONE_PROGRAM,
     "contracts/queries/yard_places.py:_PLACING_KINDS": "it names the statements that can give a terminal a place",
     "api/documents/formats/epcis/mapping.py:ROWS": TESTED,
     "api/documents/formats/wco/notifications.py:ROWS": TESTED,

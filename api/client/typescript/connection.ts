@@ -280,15 +280,16 @@ export class Connection {
   }
 
   /** A statement's subject and payload, with its request's id in place of the carrier's reference. */
-  private async withRequestId<P extends Record<string, unknown>>(
+  private async withRequestId<P extends object>(
     kind: string,
     subject: string,
     payload: P,
     idOf: typeof requestId,
   ): Promise<[string, P]> {
     if (kind.startsWith("trip.")) return [await idOf(this.participant, subject), payload];
-    if (kind !== "escort.plan" || typeof payload.request !== "string") return [subject, payload];
-    return [subject, { ...payload, request: await idOf(String(payload.carrier), payload.request) }];
+    const { request, carrier } = payload as { request?: unknown; carrier?: unknown };
+    if (kind !== "escort.plan" || typeof request !== "string") return [subject, payload];
+    return [subject, { ...payload, request: await idOf(String(carrier), request) }];
   }
 
   proposal(id: string): ProposalHandle {
@@ -500,7 +501,8 @@ export class Connection {
       http.json<{ key: string; size: number; record: T }>(path),
     );
     const isFound = contract === "trip" && referenceOf(key.slice("trip/".length)) === subject;
-    if (key !== `${contract}/${subject}` && !isFound) throw new UntrueAnswer(`record: expected ${contract}/${subject}, got ${key}`);
+    if (key !== `${contract}/${subject}` && !isFound)
+      throw new UntrueAnswer(`record: expected ${contract}/${subject}, got ${key}`);
     return { size, record: contract === "escort" ? (withOpenFindings(record as records.Movement) as T) : record };
   }
 

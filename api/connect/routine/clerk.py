@@ -14,11 +14,12 @@ from comity._api.client.sender.commands import send_in_order
 from comity._api.connect.config import Routine
 from comity._api.connect.errors import BadMessageError, NotDueError, NotRoutineError
 from comity._api.connect.followers.agenda import Agenda
-from comity._api.connect.followers.last_starts import LastStarts
-from comity._api.connect.followers.records import Records
+from comity._api.connect.followers.records import Intent, Records
+from comity._api.connect.followers.trip_index import TripIndex
 from comity._api.connect.inputs.signing import Signer
 from comity._api.connect.routine.decision import RoutineJudge
 from comity._api.connect.routine.failures import FailedRecordError, RecordFailures, check_independent
+from comity._api.connect.routine.freeing import LotJudge
 from comity._api.connect.routine.referrals import referral_of
 from comity._api.connect.routine.sampling import is_kept_back, is_selected_and_unstarted
 from comity._api.connect.routine.unplanned import explained, reasons_within
@@ -26,10 +27,13 @@ from comity._api.connect.session import Session
 from comity._api.connect.store import Store
 from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.routine import MAX_RECORDS_LEFT_TO_OFFICERS, MAX_ROUTINE_REPORT_BYTES
+from comity._contracts.declaration.objections import FREE_TRUCKS
+from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement
 from comity._contracts.escort.timeline import PLANNED
 from comity._contracts.escort.trip_request import Trip
+from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.statement import Statement
 
 _REVIEW_S = 10.0
@@ -62,17 +66,19 @@ class RoutineClerk:
         self._failures = RecordFailures()
         self._unreadable: dict[str, bytes] = {}  # the trips and requests that the judge has to do without
         self._sent_s: dict[str, float] = {}
+        self._sent_freeings: dict[str, bytes] = {}
         self._to_review: set[str] = set()
         self._review_at_s = 0.0
         self._left: set[str] = set()  # the records that need an officer
         self._unplanned: dict[str, dict[str, str]] = {}  # why each request waits
+        self._judged_lots: dict[str, object] = {}  # judging reads all trucks, so it is not repeated in vain
         self._reported: set[str] | None = None
         # What officers did before this connector first ran was not left to them by it.
         self._since_ms = store.meta("routine_since_ms", int(time.time() * 1000))
         store.set_meta("routine_since_ms", self._since_ms)
         self._agenda.rebuild()
-        self._last_starts = LastStarts(store)
-        if not store.meta("has_last_starts"):
+        self._trips = TripIndex(store)
+        if not store.meta("has_trip_index"):
             self._index_earlier_starts()
 
     def _index_earlier_starts(self) -> None:
@@ -80,8 +86,8 @@ class RoutineClerk:
         with self._store.transaction():
             for (key,) in self._store.rows("SELECT key FROM state WHERE key > 'escort/' AND key < 'escort0'"):
                 with suppress(FailedRecordError), self._failures.for_one_record(key):
-                    self._last_starts.add(decode_movement(self._store.get(key) or b""))
-            self._store.set_meta("has_last_starts", 1)
+                    self._trips.add(decode_movement(self._store.get(key) or b""))
+            self._store.set_meta("has_trip_index", 1)
 
     def close(self) -> None:
         """Nothing stays open."""
@@ -100,7 +106,7 @@ class RoutineClerk:
             self._left.intersection_update(reasons)
             self._unplanned = {key: reason for key, reason in self._unplanned.items() if key in reasons}
             due = sorted(self._to_review | {key for key, reason in reasons.items() if not reason})
-            found = (self._first_step(due) if due else None) or self._first_referral()
+            found = self._first_freeing() or (self._first_step(due) if due else None) or self._first_referral()
         if found is not None:
             self._send(*found)
         if self._left != self._reported:
@@ -173,7 +179,7 @@ class RoutineClerk:
             [*unstarted.values()],
             [*requests.values()],
             self._session.me.id,
-            self._last_starts.of,
+            self._trips.last_start,
         )
         return records, judge
 
@@ -219,6 +225,31 @@ class RoutineClerk:
         statement = self._signer.sign(intent, self._records.cti(intent)).statement
         judge.check_result(statement, self._store.meta("height", 0) + 1)
         return statement
+
+    def _first_freeing(self) -> tuple[str, Statement] | None:
+        for ucr in self._agenda.changed_lots():
+            key, intent = f"declaration/{ucr}", None
+            with suppress(FailedRecordError), self._failures.for_one_record(key):  # officers have the task
+                intent = self._freeing_of(self._records.get(key))
+            if intent is None or self._records.is_signed(intent):
+                self._agenda.drop_lot(ucr)
+            elif self._sent_freeings.get(ucr) != intent.seed or f"{intent.kind} {ucr}" not in self._sent_s:
+                self._sent_freeings[ucr] = intent.seed
+                return key, self._signer.sign(intent, self._records.cti(intent)).statement
+        return None
+
+    def _freeing_of(self, export: Declaration) -> Intent | None:
+        if export.partner != self._session.me.authority or not self._may_take(export):
+            return None
+        lot = LotJudge(export, self._trips.trips_of(export.ucr), WorkingSet(self._store), int(time.time() * 1000))
+        if self._judged_lots.get(export.ucr) == lot.progress():
+            return None
+        payload = lot.freeing()
+        if payload is None:
+            self._judged_lots[export.ucr] = lot.progress()
+            return None
+        seed = f"routine free {export.ucr} {payload['objections']} {payload.get('handover', '')}"
+        return Intent(FREE_TRUCKS, export.ucr, seed.encode(), payload)
 
     def _first_referral(self) -> tuple[str, Statement] | None:
         authority = self._session.me.authority

@@ -17,7 +17,7 @@ trip has started, the equipment counts as that carrier's.
 
 from collections.abc import Callable, Sequence
 
-from comity._api.connect.followers.last_starts import LastStart
+from comity._api.connect.followers.trip_index import LastStart
 from comity._api.connect.routine.unplanned import NotPlannedError
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.equipment.record import attested_entry

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from comity._api.documents.inbound.procedure import Step, is_direct_return, plan_refused_trucks
+from comity._api.documents.inbound.procedure import Result, Step, is_direct_return, plan_refused_trucks
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.procedure_marks import UNKNOWN
 
@@ -39,6 +39,9 @@ def answer_steps(export: _View, mrns: Collection[str], *, frees: bool) -> Iterat
         elif refusal.get("question", {}).get("needs_repeat") and refusal["number"] not in confirmed_numbers:
             confirmed_numbers.add(refusal["number"])
             yield plan_refused_trucks(refusal, refusal["movements"])
+        if not frees:  # the queue would otherwise ask again, because a release names these trucks
+            text = f"Goods stay refused under {refusal['number']}."
+            yield Step("", Result.TO_RECORD, text, "note", {"kind": "remark", "note": text})
 
 
 def open_questions(export: _View, tasks: Sequence[_View] = ()) -> Iterator[str]:
@@ -61,6 +64,12 @@ def conflict_questions(described: _View) -> Iterator[str]:
             f"{number} covers other exports, which `comity find {number}` lists. Does this decision concern them?\n"
             "  yes: repeat it for each of them, with --ucr\n"
             "  no:  add a remark that quotes the import's number, with `comity declaration note`"
+        )
+    for number in (task["about"] for task in described["tasks"] if task["code"] == "released_since"):
+        yield (
+            f"{number} refuses a truck that a later release names. Do goods of that truck stay refused?\n"
+            f"  no:  comity inbound assign {number} with the trucks that do, or with --none\n"
+            "  yes: add a remark that quotes the import's number, with `comity declaration note`"
         )
     if any(task["code"] == "import_conflict" for task in described["tasks"]):
         ucr = described["record"]["ucr"]

@@ -8,7 +8,7 @@ what its signer has reviewed, as `GET /v1/declarations/{ucr}/objections` shows i
 
 - `objections` is the number of objections so far. If another has come meanwhile, the statement is rejected.
 - `handover` is the movement that was handed over last. It is freed with all that were handed over before it.
-- `close` frees all later trucks too, until the next objection. Set it once no later truck can have those goods.
+- `close` frees all later trucks too, until the next objection. The signer accepts the risk that one has the goods.
 
 Freeing a truck only ends the doubt. It does not lift a refusal, or change a verdict of "no".
 """

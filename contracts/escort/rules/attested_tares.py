@@ -4,7 +4,8 @@
 
 Goods that are hidden in a truck when it is weighed empty would pass for part of its tare. So two officers
 [attest](docs/guides/cheating.md#attest-a-vehicles-tare) the empty mass of each tractor and trailer in a register, and
-may add its radio tag. Each side has its own register, and may adopt the other's entries.
+may add its radio tag and [its carrier](docs/reference/routine-steps.md#whose-truck-it-is). Each side has its own
+register, and may adopt the other's entries.
 
 If the departure side's register has the tractor and the planned trailer, the weighed tare must be within 500 kg
 (`empty_tolerance_g`) of their attested masses. So a tractor of 8 t with a trailer of 7 t may weigh from 14.5 t to 15.5

@@ -23,16 +23,13 @@ from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.official_documents.coverage import Matcher
 from comity._contracts.official_documents.indexes import ISSUED_KEY
 from comity._contracts.official_documents.objections import (
-    awaited_results,
-    standing_findings,
-    standing_stops,
-    stopping_sides,
+    held_against,
 )
 from comity._contracts.official_documents.record import with_replacements
 from comity._contracts.official_documents.write_offs import movement_documents, totals
 
 # These say nothing against the goods. `checked` says expressly that there is no objection.
-_TECHNICAL_REASONS = ("vehicle_fault", "equipment_fault", "outage", "data_error", "checked")
+TECHNICAL_REASONS = ("vehicle_fault", "equipment_fault", "outage", "data_error", "checked")
 # These explain a lower mass without anybody having taken goods off.
 _SHORTAGE_REASONS = ("natural_change", "quantity_differs")
 _AWAITED_SAMPLE = ("laboratory", "pending")
@@ -55,7 +52,7 @@ def record_returned_goods(draft: MovementDraft) -> None:
 
 def _gravest_reason(draft: MovementDraft) -> str | None:
     """Return the gravest of the signers' reason codes. It is None if all are technical, and empty for words alone."""
-    codes = (each for each in draft.reason_codes if each not in _TECHNICAL_REASONS)
+    codes = (each for each in draft.reason_codes if each not in TECHNICAL_REASONS)
     return min(codes, key=lambda code: (code in _SHORTAGE_REASONS, not code), default=None)
 
 
@@ -143,13 +140,17 @@ def _may_be_refused(draft: MovementDraft, ucr: str) -> bool:
     return any(map(possibly_refuses, draft.declaration(ucr).all_imports))
 
 
+def objected_decisions_key(ucr: str) -> str:
+    return f"documents/objected/{ucr}"
+
+
 def _record_stopped_documents(draft: MovementDraft, ucr: str) -> None:
     """Record an objection if something stands against a document that no earlier handover of the export has seen."""
     working = draft.working
     if working.row(ISSUED_KEY) is None:
         return
     decisions = set(_decisions_on_documents(draft, ucr))
-    key = f"documents/objected/{ucr}"
+    key = objected_decisions_key(ucr)
     if decisions and not decisions.issubset(working.row(key) or ()):
         working.put(key, tuple(sorted(decisions)))
         objections.record_objection(working, ucr, objections.DOCUMENT)
@@ -164,10 +165,8 @@ def _decisions_on_documents(draft: MovementDraft, ucr: str) -> Iterator[str]:
     for name in Matcher(working, direction_of(export), draft.time_ms).documents_named_for(goods, trips):
         chain = [each for each in with_replacements(working, name, None).values() if each]
         current = chain[-1]
-        yield from standing_findings(chain)
         # An issuer withdraws a truck's own certificate as a matter of course when the goods go on another.
-        if current.mrn in ("", mrn) or current.partner in stopping_sides(current):
-            yield from standing_stops(chain)
+        counts_own_stop = current.mrn in ("", mrn)
         # A truck's verdict follows the results of its own documents, but a spare one would evade them.
-        if current.subject not in used and current.mrn in ("", *trips):
-            yield from awaited_results(chain)
+        counts_samples = current.subject not in used and current.mrn in ("", *trips)
+        yield from held_against(chain, counts_own_stop=counts_own_stop, counts_samples=counts_samples)

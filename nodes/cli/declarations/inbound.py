@@ -37,6 +37,7 @@ from comity._nodes.cli.declarations.inbound_comparison import compare
 from comity._nodes.cli.declarations.inbound_freeing import free
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
+from comity._nodes.cli.lot_question import decide_with_lot, lot_option
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -125,10 +126,13 @@ def _recorder(
         require_contract_versions(client, "declaration.declare_import")
         private = private_key(key)
 
-        def send(kind: str, ucr: str, payload: dict[Any, Any]) -> str:
+        def sign(kind: str, ucr: str, payload: dict[Any, Any]) -> str:
             statement = signed_statement(private, kind, signer, ucr, payload, client=client)
             send_one(client, statement.raw)
             return statement.id_hex
+
+        def send(kind: str, ucr: str, payload: dict[Any, Any]) -> str:
+            return decide_with_lot(client, kind, ucr, payload, sign)
 
         dialogue = Dialogue() if as_json else Dialogue(_show, _warn, _ask)
         recorder = Recorder(client, None if dry_run else send, dialogue, policy)
@@ -262,6 +266,7 @@ def control(kind: str | None, **arguments: Any) -> None:
 @click.option("--guarantee", is_flag=True, help="The goods are released against a guarantee.")
 @_signing_options
 @dry_run_option
+@lot_option
 def release(guarantee: bool, **arguments: Any) -> None:
     """Record the release of the goods of the import declaration NUMBER.
 
@@ -287,6 +292,7 @@ def clear(**arguments: Any) -> None:
 )
 @_signing_options
 @dry_run_option
+@lot_option
 def cancel(reason: str, refused: bool | None, **arguments: Any) -> None:
     """Cancel the import declaration NUMBER: withdrawn, refused, or recorded by mistake."""
     _by_hand("cancel_import", {"reason": reason, "refused": refused}, **arguments)
@@ -307,6 +313,7 @@ def cancel(reason: str, refused: bool | None, **arguments: Any) -> None:
 )
 @_signing_options
 @dry_run_option
+@lot_option
 def assign(
     mrns: tuple[str, ...], is_none: bool, drop: tuple[str, ...], cancellation: str | None, **arguments: Any
 ) -> None:

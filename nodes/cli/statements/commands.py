@@ -17,6 +17,7 @@ from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.schema import Schema
 from comity._contracts.kernel.typed_plates import plate_doubt
 from comity._ledger.safe_text import printable_line
+from comity._nodes.cli.lot_question import lot_option
 from comity._nodes.cli.next_commands import GROUPS, verbs
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.questions.records import statement_at
@@ -206,6 +207,8 @@ def event_command(
         command.params.append(
             click.Option(["--unusual-plate"], is_flag=True, help="Sign a plate that looks impossible.")
         )
+    if kind in ("escort.refuse_handover", "escort.send_back"):
+        lot_option(command)
     if entry_field:
         meaning = f"The {entry_noun}'s entry number, as `history` shows it. Required without --{entry_field}."
         command.params.insert(1, click.Option(["--entry"], type=int, metavar="NUMBER", help=meaning))

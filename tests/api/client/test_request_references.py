@@ -58,7 +58,10 @@ def test_two_carriers_use_one_order_number(world):
     assert steppe.trip("1001").get()["mrn"] == mrn
     assert [each.request for each in steppe.trips(vehicle="KZ/301REF16")] == ["1001"]
     assert f"escort/{mrn}" in [each.key for each in steppe.find("1001")]
-    assert verify(steppe.movement(mrn).certificate().raw, world.trust(KZ)).verification.assessment.crossings[0].request == "1001"
+    assert (
+        verify(steppe.movement(mrn).certificate().raw, world.trust(KZ)).verification.assessment.crossings[0].request
+        == "1001"
+    )
 
 
 def test_another_firm_on_the_trip_gets_no_reference_in_lists_or_events(world):
@@ -74,7 +77,7 @@ def test_another_firm_on_the_trip_gets_no_reference_in_lists_or_events(world):
         assert all(mrn in each for each in (*lists, "".join(endings)))
         return ["SECRET-7" in each for each in (*lists, "".join(endings))]
 
-    assert shown_to(steppe) == [True, True, True, False, True]
+    assert all(shown_to(steppe))
     assert not any(shown_to(silk))
 
 

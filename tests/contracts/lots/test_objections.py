@@ -34,6 +34,30 @@ def test_the_model_finds_the_faults_of_escort_11():
     assert broken_promises(range(len(MISHAPS)), escort=11) >= {"yes with objected goods", "an honest truck is stuck"}
 
 
+def test_china_is_asked_if_a_later_release_names_a_refused_truck():
+    post = MemoryPost()
+    ucr = post.declare(300)
+    refuse(post, ucr, mrn := post.trip(ucr, "discharged"))
+    post.do("declaration.declare_import", CN_SYSTEM, ucr, {"number": number(2)})
+    post.do("declaration.assign_import", CN_SYSTEM, ucr, {"number": number(2), "movements": [mrn]})
+
+    def asked(post):
+        return [
+            task.about for task in post.tasks("declaration", post.declaration(ucr)) if task.code == "released_since"
+        ]
+
+    assert asked(post) == []
+    post.do("declaration.release_import", CN_SYSTEM, ucr, {"number": number(2)})
+    assert asked(post) == [number(1)]
+
+    confirmed, lifted = post.fork(), post.fork()
+    confirmed.do("declaration.note", CN, ucr, {"kind": "remark", "note": f"A part stays refused under {number(1)}."})
+    lifted.do("declaration.assign_import", CN, ucr, {"number": number(1), "movements": [], "frees": [mrn]})
+
+    assert (asked(confirmed), verdict(confirmed, mrn)) == ([], "no")
+    assert (asked(lifted), verdict(lifted, mrn)) == ([], "yes")
+
+
 def lot_with_return(post=None):
     post = post or MemoryPost()
     ucr = post.declare(300)

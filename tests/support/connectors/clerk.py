@@ -6,7 +6,7 @@ from unittest import mock
 from comity._api.client.receipt import Receipt
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.followers.agenda import Agenda
-from comity._api.connect.followers.last_starts import LastStart, LastStarts
+from comity._api.connect.followers.trip_index import LastStart, TripIndex
 from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
 from comity._contracts.corridors.in_force import pilot_corridor
@@ -23,7 +23,7 @@ def fleet_of(carrier):
 
 
 class MemoryMeta(dict):
-    """As much of a connector's store as `LastStarts` needs for trips whose start is never undone."""
+    """As much of a connector's store as `TripIndex` needs for trips whose start is never undone."""
 
     meta = dict.get
     set_meta = dict.__setitem__
@@ -62,14 +62,18 @@ class ClerkPost(MemoryPost):
             self._clerk = clerk.RoutineClerk(self.routine, self._session, self.store, id)
             self._followed = {}
             if self.knows_fleet:
-                self._clerk._last_starts = mock.Mock(of=fleet_of(STEPPE))
+                self._clerk._trips = mock.Mock(wraps=self._clerk._trips, last_start=fleet_of(STEPPE))
         agenda = Agenda(self.store)
         while True:
             for key, _ in self.state.records.items() - self._followed.items():
+                if key.startswith(("objections/", "freeing/", "declaration/", "document/", "escort/2")):
+                    agenda.watch_lots(
+                        key.partition("/")[2] for key in self.state.records if key.startswith("objections/")
+                    )
                 if key.startswith(("trip/", "escort/2")):
                     agenda.put(key)
-                if key.startswith("escort/2") and self.follows_starts and not self.knows_fleet:
-                    LastStarts(self.store).add(self.movement(key.partition("/")[2]))
+                if key.startswith("escort/2") and self.follows_starts:
+                    TripIndex(self.store).add(self.movement(key.partition("/")[2]))
             self._followed = dict(self.state.records)
             if not self._clerk.step():
                 _, left = self._session.ledger.client._report_routine.call_args.args

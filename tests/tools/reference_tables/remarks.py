@@ -51,7 +51,8 @@ ADVICE = {
         "stay refused, if any. For an unknown procedure, the officer can instead say what it means.",
         "objection": (
             "The importing side refuses the trucks that have those goods, and frees the others. That is in its work "
-            "queue."
+            "queue, unless [its connector](docs/reference/routine-steps.md#freeing-trucks) can prove that the doubt "
+            "has ended."
         ),
         "set_aside": "Nothing needs to be done. The notice names the signer, and the audit lists the statement.",
         "lifted_refusal": "Nothing needs to be done. The notice names who lifted it.",

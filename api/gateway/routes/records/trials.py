@@ -35,6 +35,7 @@ from comity._api.gateway.routes.common import (
     read_body,
 )
 from comity._api.gateway.routes.records.blocked_steps import TRUCKS_COMPARED, newly_stopped, trucks_of
+from comity._api.gateway.routes.records.new_doubts import Doubt, doubts_of
 from comity._api.gateway.routes.records.predicted_verdicts import (
     TRUCKS_JUDGED,
     PredictedVerdict,
@@ -110,6 +111,8 @@ class TrialResult(Model):
         default_factory=list,
         description="For customs: what to know before signing, such as that an earlier signer is revoked.",
     )
+    doubts: list[Doubt] = Field([], description="For customs, in the last result: the exports that are objected to.")
+    doubt_warnings: list[str] = Field([], description="Those of the `warnings` that say so.")
     stopped: list[StoppedTruck] = Field(
         default_factory=list, description="For customs, if the last statement is about a declaration."
     )
@@ -183,6 +186,7 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
 
         try:
             predictions = await evaluate_on_snapshot(gateway, run)
+            doubts = await doubts_of(gateway, caller, statements, predictions, time_ms, height)
         except ReleaseNeeded as error:
             raise Problem("validators_unreachable", f"this gateway cannot execute the contracts: {error}") from error
         _log_failures(statements, predictions)
@@ -199,6 +203,9 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
         if caller.sees_all and are_accepted and is_decision_on_imports(statements):
             first, last = predictions[0], predictions[-1]
             results[-1] |= await predicted_verdicts(gateway, caller, first.before, last.record, last.freeing)
+        if doubts and len(results) == len(statements):
+            warnings = dict.fromkeys((*results[-1].get("warnings", ()), *doubts["doubt_warnings"]))
+            results[-1] |= doubts | {"warnings": list(warnings)}
     results += [{"result": "undisclosed"}] * (len(statements) - len(results))
     return json_response({"results": results}, 200, NO_STORE)
 

@@ -148,7 +148,7 @@ def test_a_rivals_truck_computer_is_not_planned(p):
 def test_the_trips_that_an_earlier_release_has_read_count(p):
     mrn = drive(p, SILK)
     end(p, mrn)
-    p.store.run("DELETE FROM meta WHERE name LIKE '%last_start%'")
+    p.store.run("DELETE FROM meta WHERE name LIKE 'last_start/%' OR name = 'has_trip_index'")
     p.store.run("INSERT INTO state VALUES (?, ?)", f"escort/{mrn}", p.state.get(f"escort/{mrn}"))
     p.follows_starts = False
     p.restart()

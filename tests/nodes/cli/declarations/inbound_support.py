@@ -48,6 +48,8 @@ class LedgerClient:
         self.statements[self.ledger.last_statement.id_hex] = raw
 
     def _trial(self, kind, ucr, payload):
+        if kind != "declaration.assign_import":
+            return {}
         record = self.ledger.declaration(ucr)
         return {"freed_trucks": freed_by_assignment(record, payload), **assigned_imports(record, payload)}
 

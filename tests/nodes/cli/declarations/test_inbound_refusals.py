@@ -128,7 +128,7 @@ def test_one_command_assigns_a_release_and_settles_every_refusal_of_its_truck(lo
 def test_a_script_that_names_a_refused_truck_frees_nobody_and_is_told_how_to(lot):
     lot.declare(2, "release")
     command = ("assign", number(2), lot.trucks[0], "--ucr", lot.ucr)
-    (question,) = json.loads(run(*command, "--json").stdout)["questions"]
+    question, _ = json.loads(run(*command, "--json").stdout)["questions"]
     assert ("--free" in question, lot.verdicts()) == (True, ["no", "no"])
     assert results(*command, "--free") == (0, ["already_recorded", "recorded"])
     assert lot.verdicts() == ["yes", "no"]

@@ -122,9 +122,10 @@ def test_an_inland_customs_post_is_known_by_its_id(name, is_refused):
 )
 def test_a_change_may_repair_a_terminal_but_makes_none_incomplete(fields, event, change, is_refused):
     post = IndexedPost()
-    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(fields))
+    name = "kz/bakhty/scale" if "control" in fields.get("steps", ()) else NAME
+    post.must("registry.enrol", KZ_REGISTRAR, name, enrolment(fields))
 
-    refusal = refusal_of(post, event, {"reason": "moved", **change})
+    refusal = refusal_of(post, event, {"reason": "moved", **change}, name)
 
     assert (refusal is not None) == is_refused
 
