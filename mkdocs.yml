@@ -41,7 +41,7 @@ validation:
   omitted_files: warn
   anchors: warn
 nav:
-  - Start: [index.md, start/crossing.md, start/tutorial.md, start/practice.md, start/before-you-go-live.md, start/glossary.md, changelog.md]
+  - Start: [index.md, start/crossing.md, start/tutorial.md, start/practice.md, start/own-border.md, start/before-you-go-live.md, start/glossary.md, changelog.md]
   - Guides:
       - Using the border:
           - guides/carrier.md

@@ -56,9 +56,10 @@ def check_release(working: WorkingSet) -> None:
         if (name, version) not in CONTRACTS:
             known = sorted(other for contract, other in CONTRACTS if contract == name)
             has = f"versions {', '.join(map(str, known))}" if known else "no version"
+            other_build = "" if known else ". If it is the authorities' own contract, get their build"
             raise ReleaseNeeded(
                 f"contract {name} version {version} is in force, and this program has {has} of it: "
-                f"install release {release}, which has it, and start again"
+                f"install release {release}, which has it, and start again{other_build}"
             )
 
 

@@ -192,8 +192,9 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.DECLARATION_NUMBER_INVALID: Advice(
         "The number does not have the form of this country's declaration numbers.",
-        "Copy it from the national system. Outside Kazakhstan and China, a number is up to 35 of `A-Z`, `0-9`, `-` "
-        "and `/`, and may have dots between letters or digits.",
+        "Copy it from the national system. Kazakhstan's are like `51804/161126/0000412`, and China's like "
+        "`940520261000000412`. Any other is up to 35 of `A-Z`, `0-9`, `-` and `/`, and may have dots between letters "
+        "or digits.",
     ),
     O.DECLARATION_NUMBER_TAKEN: Advice(
         "Another declaration has this number.",
@@ -658,7 +659,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.DECISION_SUBJECT_MISSING: Advice(
         "Both authorities require this decision to name the version or amendment that it is about.",
-        "Add the field that `detail` names, with the value that was examined.",
+        "Add what you have examined: the declaration's `version`, which is 1 at first, or the `amendment`.",
     ),
     O.VEHICLE_WITH_OTHER_SIDE: Advice(
         "Only the side that has the vehicle may restate its load, seals or vehicle.",

@@ -1,12 +1,17 @@
 """The command `comity up`: runs a local network with simulated traffic until it is stopped."""
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from comity._nodes.cli import require_extras
+from comity._nodes.cli.corridor import corridor_option
 from comity._nodes.cli.units import Duration
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS
+
+if TYPE_CHECKING:
+    from comity._contracts.kernel.corridor import Corridor
 
 
 @click.command()
@@ -47,6 +52,7 @@ from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS
     show_default=True,
     help="Whether simulated officers decide on what you lodge and request. Without them, your own systems can.",
 )
+@corridor_option("Found a new network on this corridor, in place of Bakhty - Baketu. It has no simulated traffic.")
 @click.option("--bridge", is_flag=True, help="Trucks use VDA 5050, and `comity bridge` signs for them.")
 @click.option("--quiet", is_flag=True, help="Print only the addresses, and servers that end.")
 def up(
@@ -58,6 +64,7 @@ def up(
     history_days: int = 0,
     validators: int = 2,
     clerks: bool = True,
+    corridor: Corridor | None = None,
 ) -> None:
     """Run two authorities with live traffic, and a console for each, until Ctrl-C.
 
@@ -67,9 +74,11 @@ def up(
 
     The servers end with this command, also when its terminal is closed.
     """
+    if corridor is not None and (bridge or len(corridor.countries) != 2):
+        raise click.UsageError("--corridor: expected a file with two countries, and no --bridge")
     require_extras("up")
     from comity._nodes.demo.traffic import TrafficTiming
     from comity._nodes.demo.up import UpOptions, run_up
 
     pace = TrafficTiming(trucks=trucks, step_s=2.0, patience_s=float(patience), positions=48)
-    raise SystemExit(run_up(UpOptions(keep, pace, quiet, bridge, history_days, validators, clerks)))
+    raise SystemExit(run_up(UpOptions(keep, pace, quiet, bridge, history_days, validators, clerks, corridor)))

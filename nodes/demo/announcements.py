@@ -21,7 +21,7 @@ def interfaces(running: RunningNetwork, authority: str) -> list[tuple[str, str]]
     return [("HTTP API", f"{running.url(authority)}/docs"), ("gRPC", running.grpc_address(authority))]
 
 
-def advice_on_commands(contexts: Path) -> Iterator[str]:
+def advice_on_commands(contexts: Path, country: str) -> Iterator[str]:
     """Yield the lines that prepare a second terminal, and that lead to a truck's and a carrier's first calls."""
     yield "For commands and programs, take a role in another terminal:"
     programs = Path(sys.executable).parent
@@ -30,7 +30,7 @@ def advice_on_commands(contexts: Path) -> Iterator[str]:
         yield f'  export PATH={shlex.quote(str(programs))}:"$PATH"'
     yield f"  export COMITY_CONTEXTS={shlex.quote(str(contexts))}"
     yield "  comity context list"
-    yield "  comity context show kz-truck"
+    yield f"  comity context show {country.lower()}-truck"
     yield "The page of the HTTP API begins with the commands by which a truck appends an event, and a carrier"
     yield "fetches its proof."
 

@@ -100,7 +100,7 @@ def trucks_in_turn(scenario: Scenario) -> list[Truck]:
 
 def spare_trucks(scenario: Scenario) -> list[Truck]:
     """Return the trucks that the live traffic leaves to visitors."""
-    used = trucks_in_turn(scenario)
+    used = trucks_in_turn(scenario) if scenario.routes else []
     return [each for each in scenario.trucks.values() if each not in used]
 
 

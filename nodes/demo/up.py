@@ -26,6 +26,7 @@ from comity._api.protocol.required_versions import refusal_text, versions_in_for
 from comity._api.protocol.tokens import sign_token
 from comity._api.runtime.http_clients import remote_client
 from comity._contracts.corridors.in_force import corridor_of, pilot_corridor
+from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.official_documents.kinds import BY_AGENCY
 from comity._contracts.queries.dwell import post_code
@@ -38,6 +39,7 @@ from comity._ledger.paths import exists
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values
 from comity._nodes.demo.announcements import advice_on_commands, interfaces, report_ended_servers
+from comity._nodes.demo.authoring.own_corridor import OWN_ORIGIN, on_corridor, usual_authorities
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.clerks import Clerks, is_left_to_routine
@@ -91,6 +93,7 @@ class UpOptions:
     history_days: int = 0
     validators: int = DEFAULT_VALIDATORS  # of each authority, in a new network
     clerks: bool = True
+    corridor: Corridor | None = None  # of a new network, in place of the pilot's
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,6 +129,7 @@ async def demonstration(
     bridged: bool = False,
     history_days: int = 0,
     validators: int = DEFAULT_VALIDATORS,
+    corridor: Corridor | None = None,
     _routine: Callable[[TrafficGenerator, str, Any], bool] | None = None,
 ) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
@@ -133,9 +137,10 @@ async def demonstration(
     A new network begins with `history_days` of simulated traffic. With `_routine`, it has the pilot's corridor file
     and a mixed fleet, and connectors take the routine steps of the records that this function allows.
     """
-    scenario = load_scenario(shipped_scenario())
+    scenario = _scenario(root, corridor)
     is_new = not exists(root / "network")
-    history_days = history_days if is_new else 0
+    history_days = history_days if is_new and scenario.routes else 0
+    _routine = _routine if scenario.routes else None
     if _routine is not None:
         scenario = replace(scenario, parameters={**scenario.parameters, "corridor": pilot_corridor().text()})
     network = _network(root, scenario, history_days, validators)
@@ -216,6 +221,19 @@ async def demonstration(
             yield DemoNetwork(scenario, running, keys, clients, traffic, bridge_processes, obstacle)
         finally:
             await _cancel(helpers)
+
+
+def _scenario(root: Path, corridor: Corridor | None) -> Scenario:
+    """Return the pilot's scenario, or one without traffic for another corridor. A kept network has its own corridor."""
+    shipped = load_scenario(shipped_scenario())
+    if not exists(root / "network"):
+        return shipped if corridor is None else on_corridor(shipped, corridor, usual_authorities(corridor))
+    genesis = Genesis.decode(load_network(root / "network").genesis.read_bytes())
+    if corridor is not None and genesis.parameters.get("corridor") != corridor.text():
+        raise CheckFailed(f"{root} has a network on another corridor: name a new folder, or leave out --corridor")
+    authorities = [(each.name, each.country) for each in genesis.authorities]
+    is_own = genesis.origin == OWN_ORIGIN
+    return on_corridor(shipped, corridor_of(genesis.parameters), authorities) if is_own else shipped
 
 
 def _require_free_ports(running: RunningNetwork) -> None:
@@ -299,7 +317,7 @@ async def _serve(root: Path, options: UpOptions, print_line: Callable[[str], Non
     """Run the network and its traffic until cancelled."""
     print_line("Two authorities start, each with its validators and a gateway.")
     changed = (lambda _: None) if options.quiet else _counts_printer(print_line)
-    if options.history_days and not exists(root / "network"):
+    if options.history_days and options.corridor is None and not exists(root / "network"):
         print_line(f"They first verify and execute {options.history_days} days of simulated traffic.")
     starting = demonstration(
         root,
@@ -308,16 +326,18 @@ async def _serve(root: Path, options: UpOptions, print_line: Callable[[str], Non
         bridged=options.bridge,
         history_days=options.history_days,
         validators=options.validators,
+        corridor=options.corridor,
         _routine=partial(is_left_to_routine, has_clerks=options.clerks),
     )
     async with starting as started:
         _announce(root, started, print_line)
         helpers = [asyncio.create_task(report_ended_servers(started.running, started._bridge_processes, print_line))]
-        if options.clerks and not started.obstacle:
+        if options.clerks and started.scenario.routes and not started.obstacle:
             helpers.append(asyncio.create_task(Clerks(started.traffic, started.clients).run()))
         try:
             if started.obstacle:
                 print_line(f"There is no traffic, because {started.obstacle}. Then start this command again.")
+            if started.obstacle or not started.scenario.routes:
                 await asyncio.Event().wait()
             await _run_traffic(root, started)
         finally:
@@ -332,7 +352,7 @@ def _announce(root: Path, started: DemoNetwork, print_line: Callable[[str], None
         for title, address in (*entrances, *interfaces(started.running, name)):
             print_line(f"  {title:<13} {address}")
     print_line("\nOpen a role's address in a browser and press the button. Two browsers show both sides.")
-    for line in advice_on_commands(contexts):
+    for line in advice_on_commands(contexts, started.scenario.authorities[0].country):
         print_line(line)
     print_line("Ctrl-C ends all of it.")
 

@@ -25,6 +25,11 @@ _SEALING_CALLS = {
     "declaration.control_result": "the connection's lodge(..., correct=REASON, version=N)",
     "declaration.correct": "the connection's lodge(..., correct=REASON, version=N)",
 }
+_EXAMPLES = {
+    "containers": "containers=['CSQU3054383'], or containers=[] if there are none",
+    "photo_sha256": "photo=, the bytes of a JPEG file",
+    "legal_basis": "legal_basis={'agreement': 'pilot', 'article': '4', 'effective': '2026-01-01'}",
+}
 _EPOCH = datetime.datetime.fromtimestamp(0, datetime.UTC)
 
 
@@ -78,6 +83,7 @@ def refuse_missing(paths: Sequence[str], advice: str = "") -> None:
     """Raise one PayloadError that names all these fields, if there are any. Its `path` is the first."""
     if paths:
         others = f"; also missing: {', '.join(paths[1:]):.1000}" if paths[1:] else ""
+        advice += "".join(f"; give {_EXAMPLES[path]}" for path in paths if path in _EXAMPLES)
         raise PayloadError(Outcome.PAYLOAD_FIELD_MISSING, paths[0], f"expected the field, got none{others}{advice}")
 
 

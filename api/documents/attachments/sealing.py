@@ -38,6 +38,8 @@ from comity._ledger.tlog.policy import parse_policy
 
 MAX_KEY_PROOF_AGE_DAYS = 14
 
+_PUBLISHING = "its registrar runs `comity envelope new-key FILE`, and then `comity envelope publish-key`"
+
 
 class StatementRecord(Protocol):
     @property
@@ -126,7 +128,7 @@ def proven_envelope_keys(client: KeySource, policy: bytes, *, known_size: int = 
     for shown in client.envelope_keys()["authorities"]:
         authority = shown["authority"]
         if not shown["keys"]:
-            raise Untrue("envelope_key_missing", f"{authority} has published no envelope key yet")
+            raise Untrue("envelope_key_missing", f"{authority} has published no envelope key yet: {_PUBLISHING}")
         if not shown.get("status_proof"):
             raise _not_proven(f"the gateway gave no proof that the key of {authority} is current")
         try:

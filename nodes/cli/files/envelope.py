@@ -76,13 +76,14 @@ def envelope_new_key(path: Path, as_json: bool) -> None:
 @gateway_option()
 @signing_as("registrar")
 @dry_run_option
-@click.option("--authority", required=True, metavar="NAME", help="Name of the authority, such as kz-kgd.")
+@click.option("--authority", metavar="NAME", help="Name of the authority, such as kz-kgd. Default: that in your id.")
 @click.option("--public-key", required=True, type=FILE, help="The .pub file that `comity envelope new-key` wrote.")
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def envelope_publish_key(
-    gateway: str, key: KeyLocation, registrar: str, authority: str, public_key: Path, as_json: bool
+    gateway: str, key: KeyLocation, registrar: str, authority: str | None, public_key: Path, as_json: bool
 ) -> None:
     """Publish a new envelope key of an authority, and wait until it is final. New envelopes are sealed to it."""
+    authority = authority or registrar.partition("/")[0]
     payload: dict[str | int, cbor.Value] = {"authority": authority, "key": public_envelope_key(public_key)}
     statement = signed_statement(private_key(key), "registry.publish_envelope_key", registrar, registrar, payload)
     with open_client(gateway) as client:

@@ -69,6 +69,8 @@ _TASKS = {
     "context add": "login",
     "pass fetch": "movement",
     "movement answer": "finding",
+    "up": "network init start",
+    "governance define-document": "document kind",
 }
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
+from shlex import quote
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -165,11 +166,41 @@ def network_init(
         )
     except ConfigError as error:
         stop(str(error), EXIT_USAGE)
+    contexts = _write_contexts(made)
     _warn(Genesis.decode(made.genesis.read_bytes()), production)
     if as_json:
         click.echo(json.dumps(_network_json(made), indent=2))
     else:
         _show_network(made)
+        _show_contexts(made, contexts)
+
+
+def _write_contexts(made: Network) -> Path:
+    """Give each side's registrar, officer and system a context, such as `kz-officer`. Return their folder."""
+    from comity._nodes.contexts import Context, ContextFolder
+    from comity._nodes.setup.provisioning.rehearsal_network import ROLES_WITH_KEYS
+
+    folder = ContextFolder(made.directory / "contexts")
+    for side in made.authorities:
+        urls = tuple(made.url(each) for each in made.gateways if each.authority == side.name)
+        trust, ca = str(side.policy.with_suffix(".trust")), str(side.directory / "ca.pem")
+        ca = ca if any(url.startswith("https:") for url in urls) else ""
+        for role in ROLES_WITH_KEYS if urls else ():
+            name = f"{side.country.lower()}-{role}"
+            folder.save(Context(name, urls, f"{side.name}/{role}", str(side.key(role)), trust, ca))
+    return folder.path
+
+
+def _show_contexts(made: Network, contexts: Path) -> None:
+    click.echo(
+        f"Start each of these servers in a terminal of its own. Then: export COMITY_CONTEXTS={quote(str(contexts))}"
+    )
+    for side in made.authorities if made.gateways else ():
+        officer = ("--participant", f"{side.name}/officer", "--public-key", f"{side.key('officer')}.pub")
+        click.echo(
+            f"  {command('enrol', *officer, '--role', 'customs.officer', '-c', f'{side.country.lower()}-registrar')}"
+        )
+    click.echo("To try a border without these steps, use `comity up --corridor FILE`.")
 
 
 @network.command("trial")

@@ -34,11 +34,9 @@ def upgrade() -> None:
 @click.argument("files", nargs=-1, metavar="[FILE]...", type=ExistingPath(dir_okay=False))
 @gateway_option()
 @click.option("--as", "registrar", metavar="ID", help="Your registrar, for the printed command. Default: the founder.")
-@click.option(
-    "--key", default=_ANY_KEY, metavar="FILE", help="Its key, for the printed command and to list your terminals."
-)
+@click.option("--key", metavar="FILE", help="Its key, for the printed command and to list your terminals.")
 @click.option("--json", "as_json", is_flag=True, help="Print the plan as JSON.")
-def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key: str, as_json: bool) -> None:
+def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key: str | None, as_json: bool) -> None:
     """Show each side's releases, the contract versions that could be activated, and your next step.
 
     Run it from the new release, with a gateway of your own authority, and again after each step. It changes nothing.
@@ -59,6 +57,7 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
         membership, governance, status = client.membership(), client.governance(), client.status()
         in_force = client.parameters()["parameters"] if governance["authorities"] else ()
     registrar = registrar or f"{status['authority']}/registrar"
+    key = key or _ANY_KEY
     signing = ["--gateway", gateway, "--as", registrar, "--key", key]
     terminals = _terminal_gaps(gateway, registrar, key) if status.get("release") == current_release() else None
     parameters = {each["name"]: each["value"] for each in in_force}

@@ -13,6 +13,7 @@ from comity._api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
+from comity._nodes.config.founding_parameters import with_recommended_values
 from comity._nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
 from comity._nodes.demo.authoring.tares import tare_stories
 from comity._nodes.demo.authority_outage import end_outage, start_outage, wait_for_outage_start
@@ -92,7 +93,7 @@ def make_network(run: DemoRun) -> Network:
             origin=run.scenario.origin,
             authorities=[(authority.name, authority.country) for authority in run.scenario.authorities],
             validators_per_authority=2,  # fewer than a real side, to save memory: the outage stops all of them anyway
-            parameters=run.scenario.parameters,
+            parameters=with_recommended_values(run.scenario.parameters, contracts_of(run.scenario.contracts)),
             contracts=contracts_of(run.scenario.contracts),
             documents=True,
         )

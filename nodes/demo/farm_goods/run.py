@@ -5,7 +5,6 @@ from typing import Final
 
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._ledger.paths import is_file
-from comity._nodes.config.founding_parameters import with_recommended_values
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.checks.after_shutdown import audit_archive
 from comity._nodes.demo.checks.archive import run_comity
@@ -20,15 +19,13 @@ from comity._nodes.demo.farm_goods.verdicts import verify_as_bank
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.programs import play_program, program_scenario
 from comity._nodes.demo.steps import require
-from comity._nodes.setup.provisioning.rehearsal_network import Network, contracts_of
+from comity._nodes.setup.provisioning.rehearsal_network import Network
 
 FARM_GOODS: Final = "farm-goods"
 
 
 def farm_goods_scenario() -> Scenario:
-    parameters = with_recommended_values(
-        {"corridor": pilot_corridor().text(), "effect_lead_blocks": 1}, contracts_of(())
-    )
+    parameters: dict[str, int | str] = {"corridor": pilot_corridor().text(), "effect_lead_blocks": 1}
     return program_scenario(
         FARM_GOODS, "Wheat and beef cross with their documents, and freight comes from China", parameters
     )

@@ -11,6 +11,7 @@ from typing import Final
 from comity._contracts.corridors.file import parse_corridor_file
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.kernel.corridor import Corridor
+from comity._nodes.config.founding_parameters import with_recommended_values
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.context import DemoRun
@@ -19,7 +20,7 @@ from comity._nodes.demo.middle_corridor.story import tell, trust_file
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.programs import program_scenario
 from comity._nodes.demo.steps import require
-from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
+from comity._nodes.setup.provisioning.rehearsal_network import Network, contracts_of, init_network
 
 MIDDLE_CORRIDOR: Final = "middle-corridor"
 _CHINA, _KAZAKHSTAN, _AZERBAIJAN = ("cn-gacc", "CN"), ("kz-kgd", "KZ"), ("az-dgk", "AZ")
@@ -66,7 +67,7 @@ async def _start(
         origin=f"comity.example/{name}",
         authorities=authorities,
         validators_per_authority=1,
-        parameters={"corridor": corridor.text()},
+        parameters=with_recommended_values({"corridor": corridor.text()}, contracts_of(())),
         documents=True,
     )
     [kazakh] = (each for each in network.authorities if each.country == "KZ")

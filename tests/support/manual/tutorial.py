@@ -79,7 +79,8 @@ class Terminals:
 @contextmanager
 def terminals(folder, page=PAGE, more_options=()):
     """Start the page's practice network in `folder`, and a shell that has its contexts."""
-    (options,) = re.findall(r'make up UP="(.*)"', page.read_text(encoding="utf-8"))
+    (options,) = re.findall(r'(?m)^(?:make up UP="|comity up )([^"\n]*)', page.read_text(encoding="utf-8"))
+    options = options.replace(" examples/", " docs/examples/")  # the reader has yet to copy them
     (folder / "docs").symlink_to(DOCS)
     log = folder / "up.log"
     environment = os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
