@@ -3,6 +3,7 @@
 import datetime
 import secrets
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
@@ -59,10 +60,11 @@ def open_trip_warning(client: Client, vehicle: str, queued: Sequence[str] = ()) 
 
 def find_request(client: Client, carrier: str, reference: str) -> str:
     """Return the id of the request with this reference, or the one that a new request of this carrier would get."""
-    try:
-        return str(client.record("trip", reference)["record"]["subject"])
-    except NotFound:
-        return request_id(carrier, reference)
+    own = request_id(carrier, reference)
+    for subject in dict.fromkeys((own, reference)):
+        with suppress(NotFound):
+            return str(client.record("trip", subject)["record"]["subject"])
+    return own
 
 
 def corridor_in_force(client: Any) -> Corridor:
@@ -93,6 +95,8 @@ def complete_movement(client: Client, participant: str, read: RecordReader, even
         payload[name] = place_of_post(corridor, payload[name], name)  # one post may decide the other
     yards: Sequence[str] = ()
     if event == "plan":
+        if payload.keys() >= {"request", "carrier"}:  # several carriers may use that reference
+            payload["request"] = find_request(client, payload["carrier"], payload["request"])
         yards = _complete_load(read, payload)
         _choose_posts(client, participant, corridor, payload)
     for name in payload.keys() & POSTS:

@@ -8,7 +8,7 @@ Validators refuse to enrol or change a terminal unless it meets these rules:
 - **A yard has a place of its own** as its `post`, such as `KZ/ELEVATOR-7@46700000,82700000`. Otherwise it could read
   and load its neighbour's trucks. A border post will not do, because every plan names it.
 - **A place belongs to one firm.** A firm's terminals have the same id up to the last slash, such as
-  `kz/elevator/scale-1` and `kz/elevator/gate`. An id that names no firm, such as `kz/scale-1` or `kz/lane/yard`, shares
+  `kz/elevator/scale-1` and `kz/elevator/gate`. An id that names no firm, such as `kz/scale-1` or `kz/yard/agro`, shares
   its place with no other. A place is free again once all keys of its terminals are revoked.
 - **A customs lane has an id of its authority.** That begins with the authority's name, as in `kz-kgd/ayagoz/scale-1`.
   At the border, it may instead name a post, as in `kz/bakhty/lane-1`, or be an installation's `kz/lane/NAME`. Otherwise
@@ -17,6 +17,7 @@ Validators refuse to enrol or change a terminal unless it meets these rules:
 [Terminals of earlier releases](docs/reference/old-data.md#terminals) keep working.
 """
 
+import re
 from collections.abc import Collection, Mapping
 from enum import StrEnum
 from typing import Any
@@ -36,6 +37,7 @@ from comity._ledger.statement import Statement
 REGISTRY_WITH_STEPS = 5
 # The payload of `registry.require_steps`, which a new network signs before its first terminal.
 STEPS_REQUIRED: dict[str, Any] = {"reason": "Every terminal has its steps."}
+_KINDS_OF_TERMINAL = ("lane", "terminal", "yard", "scale", "weighbridge", "gate")
 _ENROL = "registry.enrol"
 # The field of the participant that each event replaces.
 _FIELD_CHANGED = {"registry.change_roles": "roles", "registry.assign_steps": "steps", "registry.assign_post": "post"}
@@ -74,15 +76,17 @@ def terminal_gap(terminal_id: str, authority: str, terminal: Mapping[Any, Any], 
     return None if is_of_border or terminal_id.startswith(f"{authority}/") else Gap.CUSTOMS_ID
 
 
-def is_installed_lane(terminal_id: str) -> bool:
-    """Return whether an id has the form that an installation gives its lanes, which names no firm."""
-    return terminal_id.split("/")[1:2] == ["lane"]
+def owner_in(terminal_id: str) -> list[str]:
+    """Return the parts of an id after its country, without a first word that only says what kind of thing it is."""
+    parts = terminal_id.split("/")[1:]
+    return parts[1:] if parts[1:] and parts[0] in _KINDS_OF_TERMINAL else parts
 
 
 def _is_border_id(terminal_id: str, corridor: Corridor) -> bool:
     names = (name for post in corridor.posts for name in (post.code.rpartition("/")[2], *post.names.values()))
-    parts = terminal_id.split("/")
-    return is_installed_lane(terminal_id) or any(name.lower().replace(" ", "-") in parts for name in names)
+    owner = re.sub(r"-\d+$", "", "".join(owner_in(terminal_id)[:1]))
+    is_installed_lane = terminal_id.split("/")[1:2] == ["lane"]
+    return is_installed_lane or owner in (name.lower().replace(" ", "-") for name in names)
 
 
 def gap_of(participant: Participant, corridor: Corridor) -> Gap | None:

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 from comity._contracts.kernel.machine import REGISTRAR, TERMINAL
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.queries.terminal_gaps import is_installed_lane, is_valid_payload
+from comity._contracts.queries.terminal_gaps import is_valid_payload, owner_in
 from comity._contracts.registry.record import REVOKED, Participant, load_participant
 from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.statement import Statement
@@ -20,7 +20,7 @@ class Yard(NamedTuple):
 
     @property
     def firm(self) -> str:
-        names_firm = self.terminal.count("/") > 1 and not is_installed_lane(self.terminal)
+        names_firm = len(owner_in(self.terminal)) > 1
         return self.terminal.rpartition("/")[0] if names_firm else self.terminal
 
 

@@ -6,7 +6,7 @@ from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.required_documents import declared_goods, direction_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.rules.objections import TECHNICAL_REASONS, objected_decisions_key
+from comity._contracts.escort.rules.objections import objected_decisions_key
 from comity._contracts.escort.timeline import MAX_DECISIONS_KEPT, MISSING, TAKEN_OFF
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note, notes_of
 from comity._contracts.kernel.working_set import WorkingSet
@@ -19,7 +19,7 @@ from comity._contracts.official_documents.record import (
     OfficialDocument,
     with_replacements,
 )
-from comity._contracts.standing.returns import STEPS_HOME, has_other_load
+from comity._contracts.standing.returns import has_other_load
 from comity._contracts.verdict.movement import summarise
 from comity._contracts.verdict.objections import handover_ms
 
@@ -40,26 +40,19 @@ def has_crossed_whole(trip: Movement, reason_code: str) -> bool:
     )
     sealings = [each for each in timeline.steps if each.what == "sealed"]
     has_first_seals = bool(trip.seals) and len(sealings) == 1
-    has_crossed = handover_ms(trip) is not None and timeline.custody[-1].authority == importer
+    crossed_ms = handover_ms(trip)
+    if crossed_ms is None or timeline.custody[-1].authority != importer:
+        return False
+    weighings = (each for each in timeline.readings if each.authority == importer and each.mass_g is not None)
     return (
         is_same_load
         and (has_first_seals or reason_code in _FORMAL_REASONS)
-        and has_crossed
+        and not trip.incident_count
         and not any(each.what == "sent_back" and not each.void for each in timeline.steps)
-        and any(each.authority == importer and each.mass_g is not None for each in timeline.readings)
+        and any(each.recorded_ms >= crossed_ms for each in weighings)
         and _is_cleared(timeline.notes, importer)
         and not summarise(trip).adverse
     )
-
-
-def has_only_cleared_samples(trip: Movement) -> bool:
-    """Return whether a trip went home for a technical reason, and the importing side found its samples satisfactory."""
-    timeline = timeline_of(trip)
-    has_gone_home_once = sum(each.what in STEPS_HOME for each in timeline.steps) == 1
-    is_technical = has_gone_home_once and timeline.reason_code in TECHNICAL_REASONS
-    is_untouched = not (timeline.amendments or timeline.rulings or timeline.findings)
-    has_samples = any(each.settles for each in timeline.notes)
-    return is_technical and is_untouched and has_samples and _is_cleared(timeline.notes, trip.plan.destination)
 
 
 def has_only_cleared_documents(export: Declaration, mrns: Sequence[str], working: WorkingSet, now_ms: int) -> bool:

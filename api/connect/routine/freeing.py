@@ -7,8 +7,8 @@ record proves that none of them can have the goods. It does so if it takes any r
 
 | an objection no longer concerns | if |
 | --- | --- |
-| any truck | the importing side has accepted and weighed the whole load with no finding, as at a second offer |
-| any truck | it was only about samples, and the importing side has recorded a satisfactory result for each |
+| any truck | the importing side has accepted and weighed the whole load, with no finding or incident |
+| any truck | it was only about samples on documents, and the importing side has found each satisfactory |
 | any truck | it is the return of a truck for which the importing side has let the lot go on, with no new bad news |
 | a truck | that truck crossed before the goods were first loaded, on this or any earlier trip that left goods at home |
 
@@ -16,6 +16,9 @@ A freeing answers every objection. So the connector closes them only if each has
 longer lists has not. Otherwise it frees the trucks up to the last one that no objection concerns, unless an earlier
 freeing went further. All other trucks stay in the officers' queue. [The audit](docs/reference/audit.md) lists each
 freeing with its signer.
+
+A return brings new bad news if it has a reason in words, or a grave one that the decision did not have. So does any
+finding, sample or incident after the decision.
 
 A load whose seals were exchanged never counts as whole, and one without seals only if the objection's reason was
 `document_missing`, `quota` or `trader_request`. The connector leaves an export's documents to officers if one of them
@@ -30,7 +33,6 @@ from typing import Any
 from comity._api.connect.routine.ended_causes import (
     has_crossed_whole,
     has_only_cleared_documents,
-    has_only_cleared_samples,
 )
 from comity._contracts.declaration import objections
 from comity._contracts.declaration.import_decisions import possibly_refuses
@@ -42,9 +44,9 @@ from comity._contracts.escort_views.objections import trucks_in_doubt
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.standing.returns import STEPS_HOME, goods_left_ms, loading_ms
 from comity._contracts.verdict.objections import handover_ms
-from comity._contracts.verdict.table import ORDINARY, TOPICS
 
 _KIND_OF_DECISION = {"handover_refused": objections.TURNED_AWAY, "sent_back": objections.SENT_HOME}
+_ORDINARY_REASONS = {"document_missing", "quota", "trader_request", "inspection"}
 _ENDED = "Routine step: every objection has ended, or was answered for the same truck."
 _CLEAR = "Routine step: these trucks cannot have the goods, or were freed of them before."
 
@@ -109,12 +111,8 @@ class LotJudge:
                     yield objection
             elif trip is None:
                 yield objection
-            elif not (has_crossed_whole(trip, objection.reason_code) or self._was_only_sample(objection, trip)):
+            elif not has_crossed_whole(trip, objection.reason_code):
                 yield objection._replace(number=self._answered_number(objection, trip))
-
-    @staticmethod
-    def _was_only_sample(objection: Objection, trip: Movement) -> bool:
-        return not objection.reason_code and has_only_cleared_samples(trip)
 
     def _answered_number(self, objection: Objection, trip: Movement) -> int:
         """Return the number of the decision that made a truck return, if the objection only records that return."""
@@ -122,7 +120,7 @@ class LotJudge:
         steps = [each for each in timeline.steps if each.what in STEPS_HOME]
         *earlier, last = (each for each in self._objections.listed if each.mrn == mrn)
         is_return = objection == last and bool(steps) and steps[-1].what == "returned"
-        if not is_return or timeline.rulings or any(each.void for each in timeline.steps):
+        if not is_return or timeline.rulings or timeline.amendments or any(each.void for each in timeline.steps):
             return objection.number
         refusals = [
             each for each in self.export.all_imports if possibly_refuses(each) and mrn in (each.movements or ())
@@ -133,13 +131,13 @@ class LotJudge:
             decision, decided_ms = earlier[-1].number, steps[-2].recorded_ms
         else:
             return objection.number
-        news_ms = [each.recorded_ms for each in timeline.findings]
-        news_ms += [each.recorded_ms for each in timeline.notes if each.result == "findings" or each.status]
-        known_reasons = {each.reason_code for each in earlier}
-        is_ordinary = TOPICS["reason"].values.get(objection.reason_code or "other") is ORDINARY
-        # A refusal does not keep its reason, and objects to the goods in any case.
-        has_new_reason = not is_ordinary and not refusals and objection.reason_code not in known_reasons
-        return objection.number if has_new_reason or max(news_ms, default=0) > decided_ms else decision
+        notes = (each for each in timeline.notes if each.result == "findings" or each.status)
+        news_ms = [each.recorded_ms for each in notes] + [each.recorded_ms for each in timeline.findings]
+        news_ms += [each.time_ms for each in trip.incidents]
+        # An empty code stands for a reason in words, which may say anything.
+        known_reasons = _ORDINARY_REASONS.union(filter(None, (each.reason_code for each in earlier)))
+        is_repeated = objection.reason_code in known_reasons and max(news_ms, default=0) <= decided_ms
+        return decision if is_repeated else objection.number
 
     def _first_doubtful_ms(self, cause: Objection) -> int:
         """Return the earliest handover of a truck that may have these goods, and that no freeing has answered for."""

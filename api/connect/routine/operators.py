@@ -5,7 +5,8 @@
 A plan occupies its vehicle, so a rival's request, or a mistyped plate, must not get one. The connector plans a tractor,
 a trailer or a container only for:
 
-- the carrier that its [attested entry](docs/reference/readings.md#the-register-of-vehicles) on this side names; or
+- the carrier that its [attested entry](docs/reference/readings.md#the-register-of-vehicles) on this side names, which
+  an adopted entry takes from the other side; or
 - the carrier of its last started trip, unless the entry has named a carrier since then.
 
 A container that one of the request's declarations names needs neither. A truck's computer must not have made its last

@@ -135,20 +135,38 @@ def test_a_withdrawn_document_is_the_exporting_sides_word():
     assert freeing_tasks(post, ucr)
 
 
-@pytest.mark.parametrize(
-    ("reason", "expected"), [(BREAKDOWN, "yes"), (HEALTH, "not_yet"), ({"reason": "x"}, "not_yet")]
-)
-def test_a_satisfactory_sample_ends_only_a_technical_return(post, reason, expected):
+def test_a_weighing_from_before_the_objection_is_no_proof(post):
     ucr = post.declare(300)
-    mrn = post.trip(ucr, "at_border")
-    post.do("note", CN, mrn, SAMPLE)
-    sample = post.last_statement.id
-    post.do("end", KZ, mrn, {"result": "returned", **reason})
+    mrn = post.trip(ucr, "offered", seals=[])
+    post.do("read", FAR, mrn, {"mass_g": 45 * T})
+    post.do("refuse_handover", CN, mrn, PAPERS)
+    post.do("offer", KZ, mrn, post.weighed(mrn, 45, photo_sha256=c.PHOTO))
+    post.do("accept", CN, mrn, {"seals": [], "not_weighed": "The scale is down."})
+
     assert next_verdict(post, ucr) == "not_yet"
 
-    post.do("note", CN, mrn, {"kind": "laboratory", "result": "satisfactory", "settles": sample})
 
-    assert next_verdict(post, ucr) == expected
+def test_a_cleared_sample_does_not_end_a_return(post):
+    ucr = post.declare(300)
+    mrn = post.trip(ucr, "offered")
+    post.do("note", CN, mrn, SAMPLE)
+    post.do("note", CN, mrn, {"kind": "laboratory", "result": "satisfactory", "settles": post.last_statement.id})
+    post.do("refuse_handover", CN, mrn, {"reason": "Live beetles"})
+    post.do("end", KZ, mrn, {"result": "returned", **BREAKDOWN})
+
+    assert next_verdict(post, ucr) == "not_yet"
+
+
+def test_findings_that_the_officer_has_seen_are_no_news(post):
+    ucr = post.declare(300)
+    mrn = post.trip(ucr, "offered")
+    post.do("note", CN, mrn, FINDINGS)
+    post.do("refuse_handover", CN, mrn, HEALTH)
+    let_lot_go_on(post, ucr)
+
+    go_home(post, mrn)
+
+    assert free_routinely(post, ucr)["close"]
 
 
 def test_trucks_that_crossed_before_the_goods_were_loaded_keep_their_yes(post):
@@ -231,7 +249,7 @@ def test_the_officers_answer_is_repeated_for_the_return(post, decision, goes_on,
     if goes_on:
         let_lot_go_on(post, ucr)
 
-    go_home(post, mrn)
+    go_home(post, mrn, PAPERS if decision == "refused" else HEALTH)  # a refusal does not keep its reason
 
     assert next_verdict(post, ucr) == expected
 
@@ -247,7 +265,7 @@ def test_trucks_that_an_officer_has_freed_stay_freed_after_the_return(post):
     assert verdict(post, freed) == "yes"
 
 
-@pytest.mark.parametrize("news", ["findings before", "findings after", "graver reason"])
+@pytest.mark.parametrize("news", ["findings before", "findings after", "graver reason", "words", "hold"])
 def test_new_bad_news_needs_a_new_answer(post, news):
     ucr = post.declare(300)
     mrn = turned_away(post, ucr, PAPERS)
@@ -255,7 +273,9 @@ def test_new_bad_news_needs_a_new_answer(post, news):
     post.wait(60)
     if news == "findings before":
         post.do("note", KZ, mrn, FINDINGS)
-    go_home(post, mrn, HEALTH if news == "graver reason" else PAPERS)
+    if news == "hold":
+        post.do("incident", KZ, mrn, {"code": "customs_hold", **HEALTH})
+    go_home(post, mrn, {"graver reason": HEALTH, "words": {"reason": "Live beetles"}}.get(news, PAPERS))
     if news == "findings after":
         free_routinely(post, ucr)
         post.do("note", KZ, mrn, FINDINGS)

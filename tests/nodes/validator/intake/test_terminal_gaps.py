@@ -11,7 +11,7 @@ from tests.support.contracts.chained_ledger import founding_versions
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import CN_REGISTRAR, KZ, KZ_REGISTRAR, present
 
-NAME = "kz/scale/new"
+NAME = "kz/agro/new"
 PLACE, BORDER_POST = "KZ/ELEVATOR-7@46700000,82700000", "KZ/BAKHTY@46672000,82735000"
 STEPLESS = {"roles": ["terminal"]}
 UNPLACED_YARD = STEPLESS | {"steps": ["load", "seal"]}
@@ -82,20 +82,23 @@ def test_a_place_belongs_to_one_firm():
     post.must("registry.enrol", KZ_REGISTRAR, "kz/rival/scale", other)
     moved = {"post": "KZ/ELEVATOR-7@46700001,82700000", "reason": "It has moved."}
 
-    assert place_refusal(post, "kz/scale/second") is None
+    assert place_refusal(post, "kz/agro/second") is None
     assert f"belongs to the firm of {NAME}" in place_refusal(post, "kz/rival/gate")
     assert f"belongs to the firm of {NAME}" in place_refusal(post, "kz/rival/scale", "assign_post", moved)
 
 
-def test_a_place_is_taken_while_its_enrolment_is_being_ordered():
+@pytest.mark.parametrize("kind", ["kz/scale-", "kz/terminal/firm-", "kz/yard/firm-", "kz/lane/yard-"])
+def test_a_place_is_taken_while_its_enrolment_is_being_ordered(kind):
     post = IndexedPost()
     places = YardPlaces(post.chain.state, post.records)
 
-    assert place_refusal(post, "kz/scale-7", places=places) is None
-    assert "kz/scale-7" in place_refusal(post, "kz/scale-9", places=places)
+    assert place_refusal(post, f"{kind}7", places=places) is None
+    assert f"{kind}7" in place_refusal(post, f"{kind}9", places=places)
 
 
-@pytest.mark.parametrize(("name", "is_refused"), [("kz-kgd/ayagoz/scale-1", False), ("kz/kz-kgd/scale-1", True)])
+@pytest.mark.parametrize(
+    ("name", "is_refused"), [("kz-kgd/ayagoz/scale-1", False), ("kz/bakhty/scale-1", True), ("kz/kz-kgd/scale-1", True)]
+)
 def test_an_inland_customs_post_is_known_by_its_id(name, is_refused):
     refusal = refusal_of(IndexedPost(), "enrol", enrolment(LANE | {"post": PLACE}), name)
 
