@@ -12,9 +12,9 @@ from comity._nodes.cli import require_extras
 @click.option(
     "--scenario",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="Your own scenario file, or the name of an installed one: bakhty-baketu (the default), border-day, "
-    "farm-goods, lanes, middle-corridor, which has two ledgers, or everything, which uses every rule of registry, "
-    "declaration and escort. docs/reference/demo.md explains how to write one.",
+    help="Your own scenario file, or the name of an installed one: bakhty-baketu (the default), farm-goods, lanes, "
+    "middle-corridor, which has two ledgers, or border-day (also called everything), which uses every kind of "
+    "decision. docs/reference/demo.md explains how to write one.",
 )
 @click.option("--out", type=click.Path(path_type=Path, file_okay=False), help="Keep all files in this empty folder.")
 @click.option("--trucks", type=click.IntRange(1, 2000), help="How many trucks cross.")

@@ -76,7 +76,7 @@ class Clerks:
         trip = self._new_trip(record["home"])
         side = trip.home if authority == record["home"] else trip.partner
         kind = f"declaration.{event}"
-        payload = decision_subject(kind, record, self._traffic.scenario.declaration_version)
+        payload = decision_subject(kind, record, None)
         if event == "recognise":
             payload = recognition_of(self._traffic.scenario, record["version"], "checked")
         if event in ("accept", "recognise"):

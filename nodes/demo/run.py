@@ -162,8 +162,6 @@ def _scenario(options: DemoOptions) -> Scenario:
         scenario = replace(scenario, pace=SHORT_PACE, outage=outage)
     if trucks is None:
         return scenario
-    if trucks < len(scenario.crossings):
-        scenario = replace(scenario, every_row=False)  # fewer trucks cannot cover every transition
     try:
         return with_crossings(scenario, trucks)
     except ValueError as error:
@@ -178,7 +176,8 @@ def _scenario_file(named: Path | None) -> Path:
     """Resolve a scenario argument: a file, or the name of an installed scenario."""
     if named is None:
         return shipped_scenario()
-    return shipped_scenario(str(named)) if str(named) in SHIPPED and not exists(named) else named
+    name = "border-day" if str(named) == "everything" else str(named)
+    return shipped_scenario(name) if name in SHIPPED and not exists(named) else named
 
 
 def _root(options: DemoOptions) -> tuple[Path, bool]:

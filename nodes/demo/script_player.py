@@ -80,7 +80,7 @@ class ScriptPlayer:
         """Have each registrar enrol its authority's participants. Return their number."""
         deliveries = []
         registrars = {authority.registrar for authority in self.scenario.authorities}
-        for name in sorted(registrars) if self.scenario.has_steps else ():
+        for name in sorted(registrars):
             registrar = self.device(name)
             await registrar.until_final(registrar.sign("registry.require_steps", name, STEPS_REQUIRED))
         for participant in self.scenario.participants.values():

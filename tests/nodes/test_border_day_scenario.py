@@ -11,7 +11,7 @@ from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import Script, write_script
 from comity._nodes.demo.authoring.story import ACCEPTED
-from tests.support.nodes.everything import Playing
+from tests.support.nodes.playing import Playing
 
 NEW_IN_REGISTRY = {"registry.describe", "registry.succeed", "registry.assign_post"}
 

@@ -39,7 +39,7 @@ steps = [
 
 Other records can be scripted in the same way. A declaration takes `steps`, with its expected final state in `ends` and
 `recognition`. `[[registrations]]` take `participant` and `steps`. `[[proposals]]` take `id`, `authority`, `title`,
-`changes`, `ends` and `steps`. The scenario `everything` has examples.
+`changes`, `ends` and `steps`. The scenario `border-day` has examples.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -61,6 +61,7 @@ from comity._nodes.demo.authoring.scenario import (
     Proposal,
     Registration,
     Scenario,
+    version_field,
 )
 from comity._nodes.demo.authoring.story import (
     ACCEPTED,
@@ -221,7 +222,7 @@ class _CustomStoryBuilder:
                 fix=self.position() if has_fix else None, names_proposal=self.names_proposal(kind),
                 names_decision=kind == "escort.undo",
                 rules_on_present=kind == "escort.rule" and "happened_ms" not in spelled,
-                names_amendment="amendment" in fields_of(kind, self.scenario.declaration_version),
+                names_amendment="amendment" in fields_of(kind),
             )  # fmt: skip
             step.check()
             self.steps.append(step)
@@ -337,7 +338,7 @@ class _DeclarationStoryBuilder(_CustomStoryBuilder):
             "correct": {"content": self._lodging["content"], **reason},
         }
         reasoned = event.endswith(("invalidation", "invalidate")) or event in REASON_ONLY_EVENTS
-        return payloads.get(event, reason if reasoned else {}) | self.scenario.version_field(kind, self._version)
+        return payloads.get(event, reason if reasoned else {}) | version_field(kind, self._version)
 
     def took(self, kind: str, payload: Payload, authority: Authority) -> None:
         self._numbered = self._numbered or "number" in payload
@@ -353,10 +354,9 @@ def recognition_of(scenario: Scenario, version: int, reason: str) -> dict[str, A
 
 
 def ordinary_recognition(scenario: Scenario, version: int = 1) -> dict[str, Any]:
-    """Give the reason as a code where the contract has codes, so that each side reads it in its own language."""
+    """Give the reason as a code, so that each side reads it in its own language."""
     recognition = recognition_of(scenario, version, "checked")
-    if {"declaration:1", "declaration:2"}.isdisjoint(scenario.contracts):
-        recognition["reason_code"] = recognition.pop("reason")
+    recognition["reason_code"] = recognition.pop("reason")
     return recognition
 
 
@@ -485,7 +485,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
 
     def _tare(self) -> dict[str, int]:
         tare_g = containers_tare_g(self.scenario, self._crossing)
-        return {"tare_g": tare_g} if tare_g and self.scenario.records_findings else {}
+        return {"tare_g": tare_g} if tare_g else {}
 
     def _plan(self) -> dict[str, Any]:
         crossing, truck = self._crossing, self.scenario.trucks[self._crossing.truck]

@@ -12,9 +12,8 @@ from typing import Any, Final
 
 from comity._api.protocol.payload_fields import fields_of
 from comity._contracts.escort.lane_steps import LANE_STEPS
-from comity._contracts.queries.terminal_gaps import REGISTRY_WITH_STEPS
 
-SHIPPED: Final = ("bakhty-baketu", "everything", "border-day")
+SHIPPED: Final = ("bakhty-baketu", "border-day")
 
 
 @dataclass(frozen=True, slots=True)
@@ -287,28 +286,7 @@ class Scenario:
     parameters: dict[str, int | str] = field(default_factory=dict)
     registrations: tuple[Registration, ...] = ()
     proposals: tuple[Proposal, ...] = ()
-    every_row: bool = False  # the run must use every row of every table
-    contracts: tuple[str, ...] = ()  # such as `escort:2`, to use that version instead of the newest
-
-    @property
-    def records_findings(self) -> bool:
-        """Whether a difference becomes a finding (`escort` 4), rather than a rejection."""
-        return {"escort:1", "escort:2", "escort:3"}.isdisjoint(self.contracts)
-
-    @property
-    def has_steps(self) -> bool:
-        """Whether its registry records a terminal's steps."""
-        return all(f"registry:{version}" not in self.contracts for version in range(1, REGISTRY_WITH_STEPS))
-
-    @property
-    def declaration_version(self) -> int | None:
-        """The version of `declaration` that the scenario asks for; None for the newest."""
-        asked = (each.partition(":") for each in self.contracts)
-        return next((int(version) for name, _, version in asked if name == "declaration" and version.isdigit()), None)
-
-    def version_field(self, kind: str, version: int = 1) -> dict[str, int]:
-        """Return the field by which a decision on a declaration names its version, if the contract takes one."""
-        return {"version": version} if "version" in fields_of(kind, self.declaration_version) else {}
+    contracts: tuple[str, ...] = ()  # besides the default ones
 
     def authority(self, name: str) -> Authority:
         return next(authority for authority in self.authorities if authority.name == name)
@@ -325,7 +303,7 @@ class Scenario:
         terminal = self.terminals.get(participant.id)
         if terminal is not None and terminal.place:
             fields |= {"steps": ["weigh_in", "load"], "post": terminal.place}
-        elif terminal is not None and self.has_steps:
+        elif terminal is not None:
             fields["steps"] = ["control"] if terminal.instrument == "scanner" else [*LANE_STEPS]
         if "agency" in participant.roles:
             documents = (document for declared in self.declarations.values() for document in declared.documents)
@@ -334,9 +312,8 @@ class Scenario:
         return fields
 
     def attested_tare_g(self, crossing: Crossing) -> int:
-        """Return the truck's tare, or 0. Only a standard crossing under the newest `escort` uses it."""
-        has_chosen_version = any(contract.startswith("escort:") for contract in self.contracts)
-        return 0 if crossing.steps or has_chosen_version else self.trucks[crossing.truck].tare_g
+        """Return the truck's tare, or 0. Only a standard crossing uses it."""
+        return 0 if crossing.steps else self.trucks[crossing.truck].tare_g
 
     def terminal(self, post: str, instrument: str) -> Terminal:
         for item in self.terminals.values():
@@ -353,6 +330,11 @@ class Scenario:
 
     def destination(self, crossing: Crossing) -> Post:
         return self.posts[self.routes[crossing.route].destination]
+
+
+def version_field(kind: str, version: int = 1) -> dict[str, int]:
+    """Return the field by which a decision on a declaration names its version, if the contract takes one."""
+    return {"version": version} if "version" in fields_of(kind) else {}
 
 
 def shipped_scenario(name: str = SHIPPED[0]) -> Path:

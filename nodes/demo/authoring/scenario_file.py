@@ -14,6 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
+from comity._contracts.catalogue import default_versions
 from comity._contracts.governance.payloads import parse_proposal_id
 from comity._contracts.kernel import identifiers
 from comity._contracts.kernel.identifiers import parse_place
@@ -111,7 +112,9 @@ class _Reader:
         name, title, origin = head.text("name"), head.text("title"), head.text("origin")
         if name and not _NAME.fullmatch(name):
             head.fault("name", f"expected lower-case letters, digits and hyphens, got {name!r}")
-        every_row, contracts = head.flag("every_row"), head.texts("contracts")
+        contracts = head.texts("contracts")
+        for chosen in (each for each in contracts if each.partition(":")[0] in default_versions()):
+            head.fault("contracts", f"expected only further contracts, because the demo plays the newest, got {chosen}")
         if any(character.isspace() or character == "+" for character in origin):
             head.fault("origin", f"expected a name without spaces or plus signs, got {origin!r}")
         head.end()
@@ -160,7 +163,6 @@ class _Reader:
             parameters=parameters,
             registrations=registrations,
             proposals=proposals,
-            every_row=every_row,
             contracts=contracts,
         )
 

@@ -115,8 +115,6 @@ def _rows(run: DemoRun) -> None:
         rows.follow(entries)
         found = rows.as_report()
         run.report["rows"] = found
-        missing = rows.missing() if run.scenario.every_row else []
-        require(not missing, f"{len(missing)} rows were not used: {', '.join(map(str, missing[:3]))}")
         used = [f"{name} {item['used']} of {item['rows']}" for name, item in found["contracts"].items()]
         incidents = found["incidents"]
         step.detail = f"{', '.join(used)}; {len(incidents['used'])} of {incidents['codes']} kinds of incident"

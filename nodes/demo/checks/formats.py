@@ -10,7 +10,6 @@ import time
 from importlib.resources import files
 from typing import Any, Final
 
-from comity._api.protocol.required_versions import missing_versions
 from comity._ledger.paths import matching
 from comity._ledger.statement import parse_statement
 from comity._nodes.demo.checks.archive import run_comity, run_together
@@ -18,7 +17,6 @@ from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import Receipt, StatementDelivery
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.steps import require
-from comity._nodes.setup.provisioning.rehearsal_network import contracts_of
 
 # A sample export from Kazakhstan in WCO Data Model 3.6. The run only lodges it.
 SHIPPED_COUNTRY: Final = "KZ"
@@ -26,14 +24,11 @@ SHIPPED_DOCUMENT: Final = files("comity._nodes.demo") / "scenarios" / "wheat.xml
 
 
 async def import_declaration(run: DemoRun, running: RunningNetwork) -> None:
-    """Import, sign and submit the sample XML declaration, if the scenario has its declarant.
-
-    A scenario under old contract versions has no such step, because the command refuses their ledger.
-    """
+    """Import, sign and submit the sample XML declaration, if the scenario has its declarant."""
     homes = {each.name for each in run.scenario.authorities if each.country == SHIPPED_COUNTRY}
     declarants = (each for each in run.scenario.participants.values() if "declarant" in each.roles)
     declarant = next((each for each in declarants if each.authority in homes), None)
-    if declarant is None or missing_versions(contracts_of(run.scenario.contracts)):
+    if declarant is None:
         return
     with run.steps.step("import", "A declaration in WCO XML is imported, signed and lodged") as step:
         await asyncio.to_thread(_import, run, running, declarant.id, declarant.authority)

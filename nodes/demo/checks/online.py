@@ -285,12 +285,11 @@ async def _check_records(run: DemoRun, running: RunningNetwork, stage: ScriptPla
         run.report["trucks"] = [await _movement(run, running, stage, story) for story in run.script.crossings]
         for crossing, found in zip(run.scenario.crossings, run.report["trucks"], strict=True):
             story = next(item for item in run.script.crossings if item.subject == crossing.mrn)
-            incidents, differs = story.count("escort.incident"), bool(story.count("escort.accept_with_differences"))
+            incidents = story.count("escort.incident")
             reported, flagged = len(found["incidents"]), story.wrong_clocks
             require(found["flagged"] >= flagged, f"{crossing.mrn}: expected {flagged} flagged, got {found['flagged']}")
             require(reported == incidents, f"{crossing.mrn}: expected {incidents} incidents, got {reported}")
-            differs = differs and not run.scenario.records_findings  # a finding counts only while it is open
-            require(bool(found["differences"]) == differs, f"{crossing.mrn}: unexpected {found['differences']}")
+            require(not found["differences"], f"{crossing.mrn}: unexpected {found['differences']}")
         declarations, movements = len(run.script.declarations), len(run.script.crossings)
         step.detail = f"{format_count(declarations, 'declaration')}, {format_count(movements, 'movement')}"
 

@@ -22,7 +22,7 @@ from tests.support.contracts.tales import key_of
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY
 from tests.support.ledger.archives import edit, flip
-from tests.support.nodes.everything import Playing
+from tests.support.nodes.playing import Playing
 from tests.support.tables.log import (
     QUERIES,
     archive,

@@ -32,7 +32,7 @@ from tests.support.harnesses.both_gateways import both_gateways
 from tests.support.harnesses.chained_post import HOUR_MS, ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ
 from tests.support.harnesses.signed_chain import POLICY
-from tests.support.nodes.everything import Playing
+from tests.support.nodes.playing import Playing
 from tests.support.proofs.forgery import forged_certificates
 
 

@@ -21,7 +21,7 @@ from comity._nodes.demo.authoring.script import write_script
 from tests.support.contracts.samples import wheat
 from tests.support.gateway.people import UCR
 from tests.support.ledger.archives import naive_root, write_tiles
-from tests.support.nodes.everything import Playing
+from tests.support.nodes.playing import Playing
 from tests.support.paths import ROOT
 
 QUERIES = sorted((ROOT / "docs/examples/queries").glob("*.sql"))

@@ -1,4 +1,4 @@
-"""Every row of every table as EPCIS events and WCO responses: the scenario `everything`, played in memory."""
+"""Every kind of decision as EPCIS events and WCO responses: the scenario `border-day`, played in memory."""
 
 import json
 from xml.etree import ElementTree
@@ -6,26 +6,24 @@ from xml.etree import ElementTree
 import jsonschema
 import pytest
 
-from comity._api.documents.formats.epcis.crossing import MovementTracker
 from comity._api.documents.formats.epcis.document import NAMESPACES, movement_document
 from comity._api.documents.formats.epcis.hashing import event_hash_id
 from comity._api.documents.formats.wco.notifications import ROWS, NothingToNotify, notifications_document
 from comity._api.documents.history import Authority, History, RecordedStatement
 from comity._contracts.declaration.record import load_declaration
-from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import write_script
 from tests.support.formats.epcis import OUR_SCHEMA, SCHEMA
-from tests.support.nodes.everything import Playing
+from tests.support.nodes.playing import Playing
 
 
 class Tales:
     """The histories of all that was played."""
 
     def __init__(self) -> None:
-        scenario = load_scenario(shipped_scenario("everything"))
+        scenario = load_scenario(shipped_scenario("border-day"))
         self.playing = Playing(scenario)
         for story in write_script(scenario).stories():
             self.playing.play(story)
@@ -39,27 +37,10 @@ class Tales:
         entries = tuple(RecordedStatement(*each) for each in self.playing.accepted if each[2].sub == subject)
         return History("o", 2 * self.playing.height + 2, self.playing.now_ms, self.authorities, entries)
 
-    def movement(self, mrn: str) -> Movement:
-        record = load_movement(self.working, mrn)
-        assert record is not None
-        return record
-
 
 @pytest.fixture(scope="module")
 def tales() -> Tales:
     return Tales()
-
-
-def test_the_events_of_every_movement_end_in_the_contracts_state(tales: Tales) -> None:
-    assert len(tales.subjects("escort")) > 10
-    for mrn in tales.subjects("escort"):
-        history, record = tales.history(mrn), tales.movement(mrn)
-        crossing = MovementTracker(history)
-        for recorded in history.entries:
-            payload = {str(name): value for name, value in recorded.statement.payload.items()}
-            crossing.take(recorded.statement.kind.partition(".")[2], recorded, payload)
-        assert (crossing.custody, crossing.liable) == (record.custody.authority, record.custody.liable), mrn
-        assert (crossing.vehicle, sorted(crossing.seals)) == (record.vehicle, sorted(record.seals_in_force())), mrn
 
 
 def test_every_movement_has_an_event_for_each_entry_each_with_an_id_of_its_own(tales: Tales) -> None:
