@@ -8,7 +8,8 @@ The demo runs the same programs as a real network, checks every result, and list
 2. Each [national file](nodes/demo/scenarios/national) is lodged with sealed prices, released at home, and recognised by
    the partner, which also records its import. The files are model-written. The wheat is a lot for two trucks, with four
    official documents.
-3. Trucks cross in both directions. One customs seal opens on the way, and one mass differs at the handover.
+3. Trucks cross in both directions. One customs seal opens on the way, and one mass differs at the handover. Two rival
+   carriers each have a yard, and neither firm can read or change the other's trips.
 4. Both validators of one authority are killed, and a truck loses power. Devices keep signing, and every crossing
    finishes after the restart.
 5. With all servers stopped, the proofs, crossing certificates and archive verify offline. Forged copies fail.

@@ -32,6 +32,10 @@ def write_contexts(root: Path, scenario: Scenario, running: RunningNetwork) -> P
         signers = {role: (f"{side.name}/{role}", side.key(role)) for role in ("officer", "registrar", "system")}
         for role, each in first_of_each_role(scenario, side.name).items():
             signers[role] = (each.id, key_file(root, each.id))
+        for yard in (each for each in scenario.terminals.values() if each.place):
+            if scenario.participants[yard.id].authority == side.name:
+                signers["rival-yard" if yard.carrier else "yard"] = (yard.id, key_file(root, yard.id))
+                signers |= {"rival": (yard.carrier, key_file(root, yard.carrier))} if yard.carrier else {}
         for truck in spare_trucks(scenario):
             if scenario.participants[truck.id].authority == side.name:
                 signers["truck"] = (truck.id, key_file(root, truck.id))

@@ -13,11 +13,15 @@ from comity._api.connect.session import Secrets, Session
 from comity._api.connect.store import Store
 from comity._api.connect.workers import LedgerWorker, WhenLedgerReady, Worker
 from comity._ledger.keys.loader import private_key
-from comity._nodes.demo.authoring.scenario import Scenario
+from comity._nodes.demo.authoring.scenario import Participant, Scenario
 from comity._nodes.demo.network import RunningNetwork
 
 _STOP_S = 5.0
 _POLL_S = 1.0
+
+
+def _own_posts(scenario: Scenario, firm: Participant) -> list[str]:
+    return [post.name for post in scenario.posts.values() if post.authority == firm.authority]
 
 
 @contextmanager
@@ -32,8 +36,11 @@ def routine_steps(
 
     Without a `rule`, any carrier may take goods that name none, and may make any participant liable.
     """
-    places = tuple(each.place for each in scenario.terminals.values() if each.place)
-    yards = dict.fromkeys(scenario.participants, places)
+    yards = {
+        firm.id: tuple(yard.place for post in _own_posts(scenario, firm) if (yard := scenario.yard(post, firm.id)))
+        for firm in scenario.participants.values()
+        if "carrier" in firm.roles
+    }
     rule = rule or RoutineRule(receivers=tuple(scenario.participants), needs_named_carrier=False, yards=yards)
     routine, stopping = Routine(dict.fromkeys(ROUTINE_STEPS, rule), cancels_unused_plans=True), threading.Event()
     with ExitStack() as stack:

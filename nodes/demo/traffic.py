@@ -425,7 +425,7 @@ class Trip:
 
     def plan_payload(self) -> dict[str, Any]:
         truck = self.truck
-        places, yard = self._places(), self.traffic.scenario.yard(self.leaves.name)
+        places, yard = self._places(), self.traffic.scenario.yard(self.leaves.name, self.truck.carrier)
         return {
             "declarations": [self.ucr],
             "truck": truck.id,
@@ -471,7 +471,7 @@ class Trip:
         if self.tare_g:
             load |= {"mass_g": self.mass_g + self.tare_g, "tare_g": self.tare_g}
         # A plan that a person has made may name no yard.
-        yard = self.traffic.scenario.yard(self.leaves.name)
+        yard = self.traffic.scenario.yard(self.leaves.name, self.truck.carrier)
         is_at_yard = yard is not None and yard.place in (await self._record())["route"]
         await self.terminal(self.leaves, "yard" if is_at_yard else "weighbridge", "load", load)
 

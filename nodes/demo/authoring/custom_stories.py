@@ -29,7 +29,8 @@ steps = [
   event of another contract, as in `declaration.suspend_recognition`.
 - `by` is a participant id, `truck`, `declarant` or `seal NUMBER`. It may also be `home` or `partner`, followed by
   `gate`, `weighbridge`, `yard`, `officer`, `system` or `registrar`. A post's terminal with `instrument = "yard"` and a
-  `place` is named in every plan from that post, and loads the trucks of standard crossings.
+  `place` is named in every plan from that post, and loads the trucks of standard crossings. With a `carrier`, it
+  serves only that one.
 - `with` sets fields of the step's payload, and an empty text removes one. You need no real hashes or keys: for a
   `sha256`, give any text to hash, and for a `key` or `kid`, any name. In a joint ruling (`rule`), times count from the
   crossing's first statement, and may be negative. Without `happened_ms`, the ruled event is dated when the first
@@ -431,7 +432,9 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         side, _, instrument = by.rpartition(" ")
         if instrument in INSTRUMENTS and side in ("", "home", "partner"):
             authority = self.partner if side == "partner" else self.home
-            return self.scenario.terminal(self._posts[authority.name].name, instrument).id, authority
+            post, carrier = self._posts[authority.name].name, self.scenario.trucks[self._truck].carrier
+            own_yard = self.scenario.yard(post, carrier) if instrument == "yard" else None
+            return (own_yard or self.scenario.terminal(post, instrument)).id, authority
         if side == "seal":
             device = next((seal.device for seal in self._crossing.seals if seal.number == instrument), None)
             if device is None:
@@ -491,7 +494,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         crossing, truck = self._crossing, self.scenario.trucks[self._crossing.truck]
         route = self.scenario.routes[crossing.route]
         departs, arrives = self._posts[self.home.name], self._posts[self.partner.name]
-        yard = self.scenario.yard(departs.name)
+        yard = self.scenario.yard(departs.name, self.scenario.trucks[self._crossing.truck].carrier)
         empty = {} if crossing.declarations else {"empty": True, "partner": self.partner.name}
         return {
             **empty,

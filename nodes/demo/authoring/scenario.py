@@ -74,6 +74,7 @@ class Terminal:
     post: str
     instrument: str
     place: str = ""
+    carrier: str = ""  # the only one that loads at this yard
 
 
 @dataclass(frozen=True, slots=True)
@@ -321,9 +322,10 @@ class Scenario:
                 return item
         raise ValueError(f"post {post!r} has no {instrument}")
 
-    def yard(self, post: str) -> Terminal | None:
-        """Return the yard at which the trucks that leave by a post are loaded, if it has one."""
-        return next((item for item in self.terminals.values() if item.post == post and item.place), None)
+    def yard(self, post: str, carrier: str) -> Terminal | None:
+        """Return the yard at which a carrier loads the trucks that leave by a post, if there is one."""
+        yards = {each.carrier: each for each in self.terminals.values() if each.post == post and each.place}
+        return yards.get(carrier) or yards.get("")
 
     def departure(self, crossing: Crossing) -> Post:
         return self.posts[self.routes[crossing.route].departure]

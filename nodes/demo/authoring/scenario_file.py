@@ -322,7 +322,11 @@ class _Reader:
         )
         if terminal.instrument == "yard":
             terminal = replace(terminal, place=table.checked("place", table.text("place"), parse_place))
-        self._once(table, "instrument", "instrument", f"{terminal.instrument} of {terminal.post}")
+            if "carrier" in table:
+                terminal = replace(terminal, carrier=self._known(table, "carrier", "participant", self._participants))
+        self._once(
+            table, "instrument", "instrument", f"{terminal.instrument} of {terminal.post} {terminal.carrier}".strip()
+        )
         algorithm = table.choice("algorithm", ALGORITHMS, "EdDSA")
         post = self._posts.get(terminal.post)
         if post is not None:

@@ -25,6 +25,7 @@ from comity._nodes.demo.checks.formats import import_declaration
 from comity._nodes.demo.checks.lookup import check_lookups, compare_dwell_times
 from comity._nodes.demo.checks.national import NationalDeclarations
 from comity._nodes.demo.checks.private_fields import conceal_declarations, open_and_disclose, publish_envelope_keys
+from comity._nodes.demo.checks.rivals import check_rivals
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import StatementDelivery, StatementSender
 from comity._nodes.demo.devices import Device
@@ -70,6 +71,7 @@ async def run_online(run: DemoRun) -> Network:
                 await fleet.check(run)
                 await _check_records(run, running, stage)
                 await check_lookups(run, running)
+                await check_rivals(run, running)
                 await _read_timelines(run, running, stage)
                 await _save_proofs(run, running, stage)
                 await fetch_crossing_documents(run, running, stage)
