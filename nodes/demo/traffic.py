@@ -472,8 +472,10 @@ class Trip:
             load |= {"mass_g": self.mass_g + self.tare_g, "tare_g": self.tare_g}
         # A plan that a person has made may name no yard.
         yard = self.traffic.scenario.yard(self.leaves.name, self.truck.carrier)
-        is_at_yard = yard is not None and yard.place in (await self._record())["route"]
-        await self.terminal(self.leaves, "yard" if is_at_yard else "weighbridge", "load", load)
+        if yard is not None and yard.place in (await self._record())["route"]:
+            await self.traffic.submit(yard.id, self.leaves.authority, "escort.load", self.mrn, load)
+        else:
+            await self.terminal(self.leaves, "weighbridge", "load", load)
 
     async def seal(self) -> None:
         seals = [new_seal(self._seal(each, self.container if each == 0 else None)) for each in range(2)]

@@ -61,11 +61,13 @@ def test_the_clerks_can_be_left_out_and_the_traffic_goes_on(monkeypatch, options
 
         return SimpleNamespace(run=run, pace=SimpleNamespace(trucks=0))
 
+    scenario = load_scenario(shipped_scenario())
+
     @asynccontextmanager
     async def demonstration(*_, validators, **__):
         started.append(validators)
         yield SimpleNamespace(
-            clients={}, traffic=task("traffic"), scenario=None, obstacle="", running=None, _bridge_processes=()
+            clients={}, traffic=task("traffic"), scenario=scenario, obstacle="", running=None, _bridge_processes=()
         )
 
     monkeypatch.setattr(up, "demonstration", demonstration)
