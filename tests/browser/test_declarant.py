@@ -163,9 +163,10 @@ def test_only_an_invoice_line_must_have_the_invoices_currency(corridor, computer
 
 
 AS_SAVED_BY_0_10 = """async () => {
-  const { read, readKeys, write } = await import("./core/store.js");
+  const { openDraft } = await import("./core/drafts.js");
+  const { readKeys, write } = await import("./core/store.js");
   for (const key of await readKeys("drafts")) {
-    const { sealsAll, ...values } = await read("drafts", key);
+    const { sealsAll, ...values } = await openDraft(key.split("|")[1]).read();
     if (values.subject === "KZ-WCO-OLD-DRAFT") return write("drafts", key, values).then(() => sealsAll);
   }
 }"""

@@ -14,8 +14,8 @@ FILES = {
 }
 XML = (ROOT / "docs/examples/wheat.xml").read_bytes()
 IS_STORED = """async (name) => {
-  const { readAll } = await import("./core/store.js");
-  return (await readAll("drafts")).some((draft) => draft[name]);
+  const { openDraft } = await import("./core/drafts.js");
+  return Boolean((await openDraft("declaration.lodge/form").read())?.[name]);
 }"""
 
 # The drafts' other transactions wait for this one, as they would for a slow disk.

@@ -15,7 +15,7 @@ import { duration } from "./format.js";
 import { scope } from "./gateway.js";
 import { publicKeyOf } from "./signing.js";
 import { read, readAll, remove, startingWith, transact, write } from "./store.js";
-import { CURVE, openLock, UnlockError, unwrap, wrap } from "./vault.js";
+import { CURVE, newDraftKey, openLock, UnlockError, unwrap, unwrapDraftKey, wrap } from "./vault.js";
 
 /**
  * @typedef {import("./vault.js").OpenLock} OpenLock
@@ -33,6 +33,7 @@ import { CURVE, openLock, UnlockError, unwrap, wrap } from "./vault.js";
  * @property {string} name
  * @property {StoredKey} key
  * @property {StoredKey} [next] replaces `key` once it is enrolled
+ * @property {import("./vault.js").WrappedKey | CryptoKey} [draftKey] encrypts the drafts; it has the lock of `key`
  * @property {boolean} [isDemo]
  * @property {{ id: string, authority: string, roles: string[] }} [record] the registry's last answer, for use offline
  * @property {{ count: number, at_ms: number }} [failures] wrong PINs in a row
@@ -142,6 +143,23 @@ export async function signingKey({ participant }, { kid, wrapped, privateKey }, 
 }
 
 /**
+ * Return the key of a person's drafts. It is made on first use, and locked as soon as the person has a lock.
+ * @param {string} id
+ * @param {OpenLock | null} lock must have opened the person's signing key
+ * @returns {Promise<CryptoKey>}
+ */
+export const draftKeyOf = (id, lock) =>
+  // Two tabs must not each make a key.
+  navigator.locks.request(id, async () => {
+    const { draftKey: stored } = (await read("keys", id)) ?? {};
+    // An earlier release may have changed the lock without this key. That costs the drafts, but not the sign-in.
+    const known = stored?.ciphertext ? lock && (await unwrapDraftKey(stored, lock).catch(() => null)) : stored;
+    const key = known || (await newDraftKey());
+    if (!known || (lock && key === stored)) await updatePerson(id, { draftKey: lock ? await wrap(key, lock) : key });
+    return key;
+  });
+
+/**
  * Encrypt a person's keys under another PIN or passkey.
  * @param {Person} person
  * @param {OpenLock} old
@@ -151,7 +169,8 @@ export async function changeLock({ id, key, next }, old, lock) {
   /** @param {StoredKey | undefined} stored */
   const rewrap = async (stored) =>
     stored?.wrapped ? { ...stored, wrapped: await wrap(await unwrap(stored.wrapped, old, true), lock) } : stored;
-  return updatePerson(id, { key: await rewrap(key), next: await rewrap(next) });
+  const draftKey = await wrap(await draftKeyOf(id, old), lock);
+  return updatePerson(id, { key: await rewrap(key), next: await rewrap(next), draftKey });
 }
 
 /** Turn the single key of release 0.2 or earlier into a person, with its drafts and statements, all or nothing. */

@@ -3,7 +3,7 @@
 import { hex } from "./bytes.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "./format.js";
 import { alertTokens, authenticate, GatewayError, get, request, subjectPath, tokensOf } from "./gateway.js";
-import { generateKey, people, savePerson, signingKey, updatePerson, wrappedKeyOf } from "./keyring.js";
+import { draftKeyOf, generateKey, people, savePerson, signingKey, updatePerson, wrappedKeyOf } from "./keyring.js";
 import { Observable } from "./observable.js";
 import { closings } from "./store.js";
 
@@ -24,6 +24,7 @@ import { closings } from "./store.js";
  * @property {Person} [person]
  * @property {Caller} [caller]
  * @property {SigningKey} [key]
+ * @property {CryptoKey} [draftKey]
  * @property {OpenLock | null} [lock]
  * @property {GatewayError} [refusal] why the session is pending
  * @property {string} [lost] the participant whose key has disappeared from the browser's storage
@@ -143,10 +144,11 @@ async function check(id, lock) {
   const person = (await people()).find((each) => each.id === id);
   // Another tab may have removed the key, or changed its lock.
   const next = person && (await identify(person, lock).catch(() => null));
+  const draftKey = next && (session.value.lock === lock ? session.value.draftKey : await draftKeyOf(id, lock));
   if (started !== generation) return;
   if (!next?.key) return end(person ? undefined : session.value.person?.participant);
   authenticate(tokensOf(next.key), person);
-  session.set(next);
+  session.set({ ...next, draftKey: draftKey ?? undefined });
   const isUnknown = next.refusal?.code === "token_untrusted" && !keyOutcome(next.refusal).startsWith("key_");
   const awaited = next.person?.next ?? (isUnknown ? person?.key : undefined);
   if (person && awaited && Date.now() - requested_ms > REQUEST_AGAIN_MS) {

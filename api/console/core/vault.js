@@ -1,4 +1,4 @@
-// Encrypts a private key under a secret that the browser does not store: a PIN, or a passkey's PRF output (WebAuthn).
+// Encrypts a person's keys under a secret that the browser does not store: a PIN, or a passkey's PRF output (WebAuthn).
 
 import { randomBytes, utf8 } from "./bytes.js";
 
@@ -17,7 +17,7 @@ export const CURVE = { name: "ECDSA", namedCurve: "P-256" };
 export const MIN_PIN_LENGTH = 6;
 // OWASP's figure for PBKDF2 with SHA-256.
 const PIN_ITERATIONS = 600_000;
-const CIPHER = { name: "AES-GCM", length: 256 };
+export const CIPHER = { name: "AES-GCM", length: 256 };
 
 /** A key was not locked or unlocked. `reason` is the key of a translation. */
 export class UnlockError extends Error {
@@ -117,15 +117,22 @@ export async function openLock(lock, pin = "") {
 }
 
 /**
- * @param {CryptoKey} privateKey
+ * @param {CryptoKey} key a private key, or a key for drafts
  * @param {OpenLock} open
  * @returns {Promise<WrappedKey>}
  */
-export async function wrap(privateKey, { lock, wrappingKey }) {
+export async function wrap(key, { lock, wrappingKey }) {
   const iv = randomBytes(12);
-  const ciphertext = await crypto.subtle.wrapKey("pkcs8", privateKey, wrappingKey, { name: CIPHER.name, iv });
+  const format = key.type === "secret" ? "raw" : "pkcs8";
+  const ciphertext = await crypto.subtle.wrapKey(format, key, wrappingKey, { name: CIPHER.name, iv });
   return { ...lock, iv, ciphertext };
 }
+
+export const newDraftKey = () => crypto.subtle.generateKey(CIPHER, true, ["encrypt", "decrypt"]);
+
+/** @type {(wrapped: WrappedKey, open: OpenLock) => Promise<CryptoKey>} */
+export const unwrapDraftKey = ({ ciphertext, iv }, { wrappingKey }) =>
+  crypto.subtle.unwrapKey("raw", ciphertext, wrappingKey, { ...CIPHER, iv }, CIPHER, true, ["encrypt", "decrypt"]);
 
 /**
  * @param {WrappedKey} wrapped

@@ -33,6 +33,13 @@ from tests.support.harnesses.memory_post import AGRO, KZ
 from tests.support.harnesses.signed_chain import registrar_of
 
 COUNTRIES = {"kz-kgd": "KZ", "cn-gacc": "CN"}
+_REGISTER = """async ({ participant, pin }) => {
+  const [{ refreshHealth }, { newPerson }, { register }, { newPinLock }] = await Promise.all(
+    ["gateway", "keyring", "session", "vault"].map((name) => import(`./core/${name}.js`)));
+  await refreshHealth();
+  const lock = await newPinLock(pin);
+  await register(await newPerson({ participant, role: "carrier", name: "" }, lock), lock);
+}"""
 
 
 class LocalConsole:
@@ -64,8 +71,11 @@ class LocalConsole:
     def _finalise(self) -> None:
         self.gateway.gateway.pool.finality.advance(self.post.chain.size, self.post.note())
 
-    def enter(self, computers: Computers, participant: str, screen: str = "", **options: Any) -> Page:
-        """Sign in as a participant of the post, with a further key. The browser's clock stands at the ledger's time."""
+    def enter(self, computers: Computers, participant: str, screen: str = "", pin: str = "", **options: Any) -> Page:
+        """Sign in as a participant of the post, with a further key. The browser's clock stands at the ledger's time.
+
+        With a `pin`, the key is made as outside a demonstration.
+        """
 
         def add_key(route: Route) -> None:
             key = bytes.fromhex(route.request.post_data_json["key"])
@@ -76,8 +86,12 @@ class LocalConsole:
         page = computers.open("about:blank", **options)
         page.clock.set_fixed_time(self.post.now_ms / 1000)
         page.route("**/v1/enrolments", add_key, times=1)
-        page.goto(f"{self.url}/console/#{urlencode({'try': 'carrier', 'as': participant, 'to': screen})}")
-        page.click("#try")
+        if pin:
+            page.goto(f"{self.url}/console/#/{screen}")
+            page.evaluate(_REGISTER, {"participant": participant, "pin": pin})
+        else:
+            page.goto(f"{self.url}/console/#{urlencode({'try': 'carrier', 'as': participant, 'to': screen})}")
+            page.click("#try")
         settled(page)
         return page
 
