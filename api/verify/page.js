@@ -2,8 +2,9 @@
 // markup.
 
 import { NOT_AUTHENTIC } from "./assessment.js";
-import { answers, lead } from "./assessment_text.js";
+import { answers, lead, remarkText } from "./assessment_text.js";
 import { boxesOf, outcomeOf } from "./boxes.js";
+import { bundleMembers, MISSING, readMember } from "./bundle.js";
 import { equal, messageOf } from "./cbor.js";
 import { isInconclusive, isTypedInRussian, kindOf, verify } from "./checks.js";
 import { fieldText } from "./field_text.js";
@@ -25,6 +26,11 @@ const POLICY_KEY = "comity.policy";
 const OTHER_LEDGERS_KEY = "comity.other_ledgers";
 const LANGUAGE_KEY = "comity.language";
 const KEPT_NAME = new Said("verify.keptFile", {});
+// More files than this get a summary, under which their reports are folded.
+const MAX_UNFOLDED = 3;
+const MAX_MISSING_CHARS = 2000;
+// What a summary says of a file, the worst first.
+const STANDINGS = ["fails", "undecided", "holds"];
 const SCAN_EVERY_MS = 250;
 // The default of 640 pixels is too coarse for a pass.
 const CAMERA = { facingMode: "environment", width: { ideal: 1920 } };
@@ -157,14 +163,17 @@ function dropKeptPolicies() {
 // --- files
 
 const hasPdfName = (name) => name.toLowerCase().endsWith(".pdf");
+const maxBytesOf = (name) => MAX_BYTES_BY_SUFFIX.get(name.toLowerCase().split(".").at(-1)) ?? MAX_FILE_BYTES;
+const stemOf = (name) => name.replace(/\.[^.]*$/, "");
 
 async function take(files) {
   if (!globalThis.crypto?.subtle) return; // the page already says why
   trouble("");
   const read = [];
   for (const file of files) {
-    const most = MAX_BYTES_BY_SUFFIX.get(file.name.toLowerCase().split(".").at(-1)) ?? MAX_FILE_BYTES;
-    if (file.type.startsWith("image/")) await takePicture(file);
+    const [most, members] = [maxBytesOf(file.name), await bundleMembers(file)];
+    if (members) read.push({ name: file.name, bytes: new Uint8Array(), bundle: { file, members } });
+    else if (file.type.startsWith("image/")) await takePicture(file);
     // A PDF that is too large gets a report of its own, for which one byte too many is enough.
     else if (file.size > most && !hasPdfName(file.name))
       trouble(t("verify.tooLarge", { name: file.name, most, got: file.size }));
@@ -222,21 +231,138 @@ async function verifyAll(read) {
   const bare = of("statement");
   const proofs = read.filter((each) => !bare.includes(each));
   const shown = new Set();
-  for (const { name, bytes } of proofs) {
+  const reports = [];
+  for (const { name, bytes } of proofs.filter(({ bundle }) => !bundle)) {
     if (isTypedInRussian(bytes)) {
       trouble(`${name}: ${words(language).keyboard}`);
       continue;
     }
     // Use the statement with the same base name, or the only statement.
-    const stem = name.replace(/\.[^.]*$/, "");
     const statement =
-      statements.find((each) => each.name.replace(/\.[^.]*$/, "") === stem) ??
-      (statements.length === 1 ? statements[0] : null);
+      statements.find((each) => stemOf(each.name) === stemOf(name)) ?? (statements.length === 1 ? statements[0] : null);
     if (["tlog-proof", "receipt"].includes(kindOf(bytes))) shown.add(statement);
-    await report(name, bytes, statement?.bytes ?? null);
+    reports.push(await report(name, bytes, statement?.bytes ?? null));
   }
   // Report what is missing for each statement that has no proof.
-  for (const each of bare) if (!shown.has(each)) await report(each.name, each.bytes, null);
+  for (const each of bare) if (!shown.has(each)) reports.push(await report(each.name, each.bytes, null));
+  if (reports.length > MAX_UNFOLDED) summarise(reports);
+  else showUnfolded(reports);
+  for (const { name, bundle } of proofs) if (bundle) summarise(await verifyBundle(name, bundle), name);
+}
+
+/** A file that has no report of its own, but only a reason. */
+const unverified = (name, standing, why) => ({
+  name,
+  standing: () => standing,
+  why: () => why.in(language),
+  fault: why,
+});
+
+// A member is only ever verified, so a trust file in a bundle is not taken.
+async function verifyBundle(bundleName, { file, members }) {
+  if (!members.length) return [unverified(bundleName, "fails", new Said("batch.empty"))];
+  const reports = [];
+  const progress = make("p", "summary");
+  show(progress);
+  for (const member of members) {
+    progress.textContent = t("batch.progress", { done: reports.length, all: members.length });
+    reports.push(await verifyMember(file, member));
+  }
+  progress.remove();
+  return reports;
+}
+
+async function verifyMember(file, member) {
+  const [{ name }, most] = [member, maxBytesOf(member.name)];
+  const bytes = await readMember(file, member, most + 1).catch(() => null);
+  if (!bytes || (bytes.length > most && !hasPdfName(name)))
+    return unverified(name, "fails", new Said("batch.unreadable"));
+  if (name === MISSING) {
+    const list = new TextDecoder().decode(bytes).slice(0, MAX_MISSING_CHARS).trim().replaceAll("\n", "; ");
+    return unverified(name, "fails", new Said("batch.missing", { list }));
+  }
+  const made = await report(name, bytes, null);
+  const { holds, assessment } = made.found?.() ?? {};
+  // Nobody reads a thousand answers, so one good certificate must not stand in for the others.
+  const isOther = holds && assessment.crossings.map(({ mrn }) => mrn).join() !== stemOf(name).split("/").at(-1);
+  return isOther ? unverified(name, "fails", new Said("batch.other")) : made;
+}
+
+function show(section) {
+  element("reports").prepend(section);
+  // The verdict must be in sight on a phone, wherever the reader was on the page.
+  element("intro").hidden = true;
+  scrollTo(0, 0);
+}
+
+// Each report goes to the top, so the worst is shown last.
+function showUnfolded(reports) {
+  for (const standing of [...STANDINGS].reverse())
+    for (const each of reports.filter((one) => one.standing() === standing)) {
+      if (each.fault) trouble(each.why());
+      else show(each.render());
+    }
+}
+
+// A certificate and its PDF have one line, and the worse of them decides. A report is made when its line is opened.
+function summarise(reports, bundleName = "") {
+  const groups = new Map();
+  for (const each of reports) groups.set(stemOf(each.name), [...(groups.get(stemOf(each.name)) ?? []), each]);
+  const rank = (each) => STANDINGS.indexOf(each.standing());
+  const worstOf = (group) => group.reduce((worst, each) => (rank(each) < rank(worst) ? each : worst));
+  const [shown, head] = [make("section", "overview"), make("div")];
+  const lines = [...groups]
+    .sort(([, one], [, other]) => rank(worstOf(one)) - rank(worstOf(other)))
+    .map(([stem, group]) => {
+      const folded = shown.appendChild(make("details"));
+      const title = folded.appendChild(make("summary"));
+      const unfold = () =>
+        folded.append(...group.map((each) => each.render?.(write) ?? make("p", "", `${each.name}: ${each.why()}`)));
+      folded.addEventListener("toggle", unfold, { once: true });
+      return { stem, group, title };
+    });
+  function write() {
+    const counts = Object.fromEntries(STANDINGS.map((standing) => [standing, 0]));
+    for (const { stem, group, title } of lines) {
+      const worst = worstOf(group);
+      counts[worst.standing()] += 1;
+      title.replaceChildren(make("span", "file", `${stem} `), make("span", worst.standing(), worst.why()));
+    }
+    const present = STANDINGS.filter((standing) => counts[standing] > 0);
+    const notes = [reports.some(({ name }) => hasPdfName(name)) && "batch.pages", bundleName && "batch.unproven"];
+    const banner = make("p", `banner ${present[0]}`);
+    banner.append(
+      ...present.map((each) => make("strong", "", t(`batch.${each}`, { n: counts[each], all: lines.length }))),
+    );
+    head.replaceChildren(
+      make("h2", "file", bundleName || t("batch.files")),
+      banner,
+      ...notes.filter(Boolean).map((key) => make("p", "", t(key))),
+    );
+  }
+  write();
+  shown.prepend(head);
+  open.set(shown, write);
+  show(shown);
+}
+
+// A PDF counts by its attached proof here, and the summary says that no page was checked.
+function standingOf(found) {
+  const { in_order, current, pdf } = found.assessment ?? NOT_AUTHENTIC;
+  if (isInconclusive(found) || found.kind === "unknown" || ["no_proof", "unreadable"].includes(pdf)) return "undecided";
+  if (!found.holds || [in_order, current].includes("no")) return "fails";
+  return in_order === "yes" && found.kind !== "pass" ? "holds" : "undecided";
+}
+
+function oneLine(found) {
+  const { in_order, current, remarks, crossings } = found.assessment ?? NOT_AUTHENTIC;
+  if (!found.holds) return t(standingOf(found) === "fails" ? "batch.forged" : "batch.unverified");
+  if (found.kind === "pass") return words(language).comparePass;
+  const verdict = t(`box.verdict.${current === "no" ? "outdated" : in_order}`);
+  const reason = in_order !== "yes" && remarks[0] && remarkText(remarks[0], language);
+  return [verdict, ...crossings.flatMap(({ vehicle, request }) => [vehicle, request]), reason]
+    .filter(Boolean)
+    .join(" · ");
 }
 
 async function report(name, file, statement) {
@@ -250,16 +376,17 @@ async function report(name, file, statement) {
     const isPdf = kindOf(file) === "pdf" || (kindOf(file) === "unknown" && hasPdfName(name));
     found = await (isPdf ? verifyPdf(file, verifyProof) : verifyProof(file));
   } catch (error) {
-    trouble(t("verify.bug", { name, error }));
-    return;
+    return unverified(name, "undecided", new Said("verify.bug", { name, error }));
   }
   const bytes = found.proof ?? file; // a gateway that is asked gets no disclosure
   const shown = make("section");
   const mayAsk = found.holds && (await recordsOf(bytes)) !== null;
   /** @type {Said | null} */
   let failure = null;
+  let onWritten = () => {};
   const write = () => {
     written(shown, name, found);
+    onWritten();
     if (mayAsk) shown.querySelector(".answers")?.after(askButton(ask, failure));
   };
   // A failure leaves an earlier answer standing: it was proven, and states its time.
@@ -274,12 +401,13 @@ async function report(name, file, statement) {
     write();
     shown.querySelector(".ask button")?.focus();
   }
-  write();
-  open.set(shown, write);
-  element("reports").prepend(shown);
-  // The verdict must be in sight on a phone, wherever the reader was on the page.
-  element("intro").hidden = true;
-  scrollTo(0, 0);
+  function render(onChange = () => {}) {
+    write();
+    onWritten = onChange;
+    open.set(shown, write);
+    return shown;
+  }
+  return { name, found: () => found, standing: () => standingOf(found), why: () => oneLine(found), render };
 }
 
 // Render a report in the current language. Open reports are rendered again when it changes.
@@ -447,7 +575,7 @@ function answerList(assessment, isKnownKind) {
 // English, after a translated summary.
 function explained(check, verdict, detail) {
   if (detail instanceof Said) return [plain(detail.in(language))];
-  if (language === "en") return [plain(detail)];
+  if (language === "en" && verdict !== "fails") return [plain(detail)];
   if (verdict === "not reached") return [t("check.needs")];
   const english = make("span", "english", detail);
   english.lang = "en";

@@ -1773,5 +1773,18 @@ export const WORDS = {
   "claim.block_time": ["A block has a time that it may not have", "У блока недопустимое время", "Блок уақыты жарамсыз", "区块时间错误"],
   "claim.statement_signature": ["A statement with a bad signature is on the log", "В журнале запись с недействительной подписью", "Журналда қолтаңбасы жарамсыз жазба бар", "日志中有签名无效的记录"],
   "claim.cti_twice": ["One statement is on the log twice", "Одна запись внесена в журнал дважды", "Бір жазба журналға екі рет енгізілген", "同一记录在日志中出现两次"],
-  "claim.second_genesis": ["The log has a second beginning", "В журнале есть второе начало", "Журналдың екінші бастауы бар", "日志出现第二个起始记录"]
+  "claim.second_genesis": ["The log has a second beginning", "В журнале есть второе начало", "Журналдың екінші бастауы бар", "日志出现第二个起始记录"],
+  "bundle.files": ["Several files", "Несколько файлов", "Бірнеше файл", "多个文件"],
+  "bundle.progress": ["Checked so far: {done} of {all}", "Проверено: {done} из {all}", "Тексерілді: {done} / {all}", "已核验：{done}/{all}"],
+  "bundle.fails": ["Not in order, or not to be relied on: {n} of {all}", "Не в порядке или ненадёжны: {n} из {all}", "Дұрыс емес немесе сенімсіз: {n} / {all}", "存在异常或不可采信：{n}/{all}"],
+  "bundle.undecided": ["Without a final answer: {n} of {all}", "Без окончательного ответа: {n} из {all}", "Түпкілікті жауабы жоқ: {n} / {all}", "尚无最终结论：{n}/{all}"],
+  "bundle.holds": ["In order when their files were made: {n} of {all}", "В порядке на момент создания файлов: {n} из {all}", "Файлдары жасалған кезде дұрыс болған: {n} / {all}", "生成文件时正常：{n}/{all}"],
+  "bundle.pages": ["Of each PDF, only the attached proof was checked, and not the visible page.", "В каждом PDF проверено только вложенное доказательство, а не видимая страница.", "Әр PDF файлында көрінетін бет емес, тек тіркелген дәлел тексерілді.", "每份 PDF 仅核验了所附的证明，未核验可见页面。"],
+  "bundle.unproven": ["Nothing proves that this ZIP file has all your trips, and its index was not checked.", "Ничто не доказывает, что в этом ZIP-файле все ваши рейсы; его перечень не проверялся.", "Бұл ZIP файлында барлық рейстеріңіз бар екенін ештеңе дәлелдемейді, оның тізімі тексерілмеді.", "无法证明此 ZIP 文件包含您的全部运输，其索引也未经核验。"],
+  "bundle.empty": ["It has no certificates. Check the filters of the download.", "В нём нет подтверждений. Проверьте фильтры загрузки.", "Онда растамалар жоқ. Жүктеу сүзгілерін тексеріңіз.", "其中没有证明。请检查下载时的筛选条件。"],
+  "bundle.missing": ["Certificates are missing: {list}", "Не хватает подтверждений: {list}", "Растамалар жетіспейді: {list}", "缺少证明：{list}"],
+  "bundle.unreadable": ["It is damaged, too large, or compressed in an unusual way. Download the ZIP file again.", "Файл повреждён, слишком велик или сжат необычным способом. Скачайте ZIP-файл заново.", "Файл бүлінген, тым үлкен немесе әдеттен тыс сығылған. ZIP файлын қайта жүктеңіз.", "文件已损坏、过大或压缩方式异常。请重新下载 ZIP 文件。"],
+  "bundle.other": ["It is not the certificate of the trip that its name gives.", "Это не подтверждение того рейса, который указан в имени файла.", "Бұл файл атауында көрсетілген рейстің растамасы емес.", "这不是文件名所示运输的证明。"],
+  "bundle.forged": ["NOT AUTHENTIC", "НЕ ПОДЛИННЫЙ", "ТҮПНҰСҚА ЕМЕС", "不真实"],
+  "bundle.unverified": ["Not verified", "Не проверен", "Тексерілмеді", "未核验"]
 };

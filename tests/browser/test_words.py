@@ -28,7 +28,7 @@ from comity._ledger.evidence.bundle import Claim
 
 FILES = {f"{page}/{name}": text for page in ("verify", "console") for name, text in pages_of(page).items()}
 SOURCES = {name: text.decode() for name, text in FILES.items() if name.endswith(".js") and "/vendor/" not in name}
-WORDS = catalogue("verify", "console", "export", "importer")
+WORDS = catalogue("verify", "batch", "console", "export", "importer")
 # The contracts whose forms are generated, and the prefix of their buttons' names.
 SHOWN = {
     "escort": "movement",

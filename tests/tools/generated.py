@@ -116,7 +116,7 @@ def _verify_page_tables() -> dict[str, bytes]:
 
     return {
         "api/verify/tables.js": tables_js().encode(),
-        "api/verify/words.js": javascript_module("verify"),
+        "api/verify/words.js": javascript_module("verify", "batch"),
         "contracts/proofs/replay_tables.json": replay_tables_json().encode(),
     }
 
