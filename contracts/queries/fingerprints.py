@@ -24,10 +24,17 @@ def fingerprint(content: Mapping[str, Any], *, by_number: bool = True, with_docu
     return sha256(encode(("comity.fingerprint.v1", basis))).hexdigest()[:32]
 
 
-def lodged_fingerprint(kind: str, payload: Mapping[Any, Any]) -> str:
-    """Return the fingerprint of an accepted statement that lodges an imported file, or else an empty string."""
+def invoice_fingerprints(content: Mapping[str, Any]) -> list[str]:
+    """Return the fingerprint of the outline with only its invoices, if it has any. No added document changes it."""
+    invoices = [each for each in content.get("documents", ()) if each["kind"] == "invoice"]
+    return [fingerprint({**content, "documents": invoices}, by_number=False)] if invoices else []
+
+
+def lodged_fingerprints(kind: str, payload: Mapping[Any, Any]) -> list[str]:
+    """Return the fingerprints of an accepted statement, if it lodges an imported file."""
     content = payload.get("content") if kind == "declaration.lodge" else None
     if not isinstance(content, dict) or "original" not in content:
-        return ""
+        return []
     sealed = any(each["name"].startswith("documents/") for each in content.get("commitments", ()))
-    return fingerprint(content, with_documents=not sealed and "documents" not in content.get("goods_list", ()))
+    is_open = not sealed and "documents" not in content.get("goods_list", ())
+    return [fingerprint(content, with_documents=is_open), *(invoice_fingerprints(content) if is_open else ())]

@@ -29,7 +29,7 @@ from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.kernel.schema import Schema, Type
 from comity._contracts.kernel.trip_references import reference_of
 from comity._contracts.queries.attachment_references import attachment_references
-from comity._contracts.queries.fingerprints import FINGERPRINT, lodged_fingerprint
+from comity._contracts.queries.fingerprints import FINGERPRINT, lodged_fingerprints
 from comity._contracts.queries.reliance_rows import RELIANCE_KINDS
 from comity._contracts.queries.search import TEXT
 from comity._contracts.queries.work import LISTINGS
@@ -164,7 +164,7 @@ def mentions(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = 
 def search_terms(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = "") -> dict[Mention, None]:
     """Return everything by which a statement's record can be found: its `mentions`, its subject and its names."""
     found = mentions(kind, subject, payload, issuer)
-    if fingerprint := lodged_fingerprint(kind, payload):
+    for fingerprint in lodged_fingerprints(kind, payload):
         found[FINGERPRINT, fingerprint] = None
     contract = kind.partition(".")[0]
     request = subject if kind == "trip.request" else payload.get("request") if kind == "escort.plan" else None

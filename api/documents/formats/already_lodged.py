@@ -53,7 +53,7 @@ from comity._api.documents.formats.names import number_key, plain_key
 from comity._api.documents.formats.ucr import is_of_another_secret, successor
 from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
-from comity._contracts.queries.fingerprints import fingerprint
+from comity._contracts.queries.fingerprints import fingerprint, invoice_fingerprints
 
 # The kinds of document that belong to one consignment, unlike a contract or a licence.
 CONSIGNMENT_DOCUMENTS = (model.INVOICE, model.WAYBILL, model.ROAD_WAYBILL, "road waybill", "rail waybill")
@@ -134,7 +134,7 @@ def fingerprints(result: ImportResult) -> tuple[str, ...]:
     if result.sheets:  # release 0.4.0 read no header
         headless = content | {"documents": []}
         outlines += (fingerprint(headless), fingerprint(headless | {"containers": []}))
-    return tuple(dict.fromkeys((fingerprint(content), *outlines)))
+    return tuple(dict.fromkeys((fingerprint(content), *invoice_fingerprints(content), *outlines)))
 
 
 class Search:

@@ -67,7 +67,7 @@ from comity._nodes.validator.indexes.slices import Slice, SlicedJob, deletions
 from comity._nodes.validator.machine.clock import Clock
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
-VERSION = 10
+VERSION = 11
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"
