@@ -3,8 +3,11 @@
 A request enrols nobody. It contains a public key and unverified claims, and has no effect until a registrar has checked
 the thumbprint with the person and signed an enrolment. Requests are stored on disk (`api.gateway.files.notices`) for an
 hour. Their number is limited in total and per address, so a flood fills only its own quota.
+
+A decline is remembered for 30 days, by the key's thumbprint alone, so that a browser which repeats its request is told.
 """
 
+import math
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -15,6 +18,9 @@ from comity._ledger.algorithms import PublicKey
 TTL_S = LONGEST_TTL_S
 MAX_REQUESTS = 256
 MAX_REQUESTS_PER_ADDRESS = 32
+# Only a registrar adds to these.
+_DECLINED = NoticeRules("declined_enrolment", 30 * 86_400.0, math.inf, math.inf, "")
+_RENEWED_AFTER_S = 600.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +56,26 @@ class EnrolmentQueue:
         """
         content = {"participant": participant, "key": key.cose_key.hex(), "roles": roles, "description": description}
         self._notices.put(self._rules, Notice(key.kid.hex(), address, self._clock(), content))
+
+    def repeat(
+        self, participant: str, key: PublicKey, roles: tuple[str, ...], description: str | None, address: str
+    ) -> bool:
+        """Keep a request from expiring, and return True. Return False instead if it has been declined."""
+        name, now_s = key.kid.hex(), self._clock()
+        stored = self._notices.one(self._rules, name, now_s)
+        if stored is None and self._notices.one(_DECLINED, name, now_s):
+            return False
+        if stored is None or abs(now_s - stored.at_s) > _RENEWED_AFTER_S:
+            self.ask(participant, key, roles, description, address)
+        return True
+
+    def decline(self, kid: bytes, registrar: str) -> None:
+        self._notices.put(_DECLINED, Notice(kid.hex(), registrar, self._clock(), {}))
+        self.settle(kid)
+
+    def declined(self) -> set[str]:
+        """Return the thumbprints of the keys whose requests were declined."""
+        return set(self._notices.senders(_DECLINED, self._clock()))
 
     def waiting(self) -> list[PendingEnrolment]:
         """Return the unexpired requests, oldest first."""

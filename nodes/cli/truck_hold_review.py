@@ -186,6 +186,10 @@ def chosen_instead_of_resuming(client: Client, mrn: str) -> list[str]:
     """Let a person lift holds on a trip that the ledger holds too, and leave the trip as it is."""
     holds = holds_in(fetch_preview(client, mrn=mrn)) if _is_interactive() else []
     others = [hold for hold in holds if not hold["needs_resume"]]
+    # Resuming would end all signed holds. Some of several are lifted here, and the ledger's stop stays for the rest.
+    if len({hold["choice"] for hold in holds if hold["needs_resume"]}) > 1:
+        question = f"Resuming lifts every officer's hold: {placements_text({'holds': holds})}. Lift only some instead?"
+        return chosen_ids(holds) if click.confirm(printable_line(question), err=True) else []
     question = f"Instead of resuming, lift only holds that are not on the ledger: {placements_text({'holds': others})}?"
     return chosen_ids(others) if others and click.confirm(printable_line(question), err=True) else []
 

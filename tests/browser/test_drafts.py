@@ -1,8 +1,9 @@
 """What a declarant has typed or dropped is part of the draft. Nothing leaves it without a notice."""
 
+import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.console import settled, sign, upload
+from tests.support.browser.console import go, settled, sign, upload
 from tests.support.harnesses.memory_post import AGRO
 from tests.support.paths import ROOT
 from tests.support.waiting import wait_until
@@ -32,8 +33,10 @@ def field(page, name):
     return page.locator(f"[name='content.{name}']")
 
 
-def drop(page, files):
+def drop(page, files, answer=""):
     page.set_input_files("#import", [{"name": n, "mimeType": "text/plain", "buffer": b} for n, b in files.items()])
+    if answer:
+        page.click(answer)
     expect(page.locator("main")).to_contain_text(f"Filled in from {', '.join(files)}")
 
 
@@ -90,7 +93,7 @@ def test_a_typed_reference_and_certificate_outlast_every_file(console, computers
     add_certificate(page)
 
     drop(page, FILES)
-    drop(page, {"wheat.xml": XML})
+    drop(page, {"wheat.xml": XML}, "#replace-files")
 
     expect(page.locator(".replaced")).to_have_count(0)
     certificate = signed_content(console, page)["documents"][0]
@@ -115,9 +118,12 @@ def test_a_notice_names_the_entries_that_a_file_has_replaced(console, computers)
     field(page, "goods.0.description").fill("Flour sieve")
     upload(page, "[name='content.documents.0.file']", "scan.pdf", b"%PDF-1.7 invoice")
 
-    drop(page, {"wheat.xml": XML})
+    drop(page, {"wheat.xml": XML}, "#replace-files")
 
     expect(page.locator(".replaced li")).to_have_text(["Consignee: Nur Bakery", "Documents: scan.pdf", "Goods"])
+    page.click("#undo-file")
+    expect(field(page, "consignee")).to_have_value("Nur Bakery")
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
 
 
 def test_the_page_asks_before_it_closes_only_while_a_draft_is_not_stored_yet(console, computers):
@@ -136,3 +142,59 @@ def test_the_page_asks_before_it_closes_only_while_a_draft_is_not_stored_yet(con
 
     assert question.value.type == "beforeunload"
     expect(field(page, "consignee")).to_have_value(typed)
+
+
+@pytest.mark.parametrize("is_reloaded", [False, True])
+def test_a_packing_list_that_follows_its_invoice_is_joined_on_request(console, computers, is_reloaded):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    if is_reloaded:
+        reload_once_stored(page, "original")
+
+    upload(page, "#import", "packing.csv", FILES["packing.csv"])
+    expect(field(page, "goods.0.hs")).to_have_value("960400")
+    page.click("#join-files")
+
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
+    content = signed_content(console, page)
+    assert (content["goods"][0]["hs"], content["gross_mass_g"], len(content["attachments"])) == ("960400", 186_000, 2)
+
+
+@pytest.mark.parametrize(("invoice", "is_known"), [("UM-1", True), ("UM-2", False)])
+def test_an_invoice_is_recognised_whatever_documents_were_added_to_it(console, computers, invoice, is_known):
+    page = console.enter(computers, AGRO, "lodge")
+    page.fill("[name=subject]", "KZ-TYPED-1")
+    add_certificate(page)
+    drop(page, FILES)
+    sign(page)
+    go(page, "#/declarations")
+    go(page, "#/lodge")
+
+    drop(page, {name: data.replace(b"UM-1", invoice.encode()) for name, data in FILES.items()})
+
+    expect(page.locator(".remarks li", has_text="KZ-TYPED-1")).to_have_count(int(is_known))
+
+
+def test_a_wrong_encoding_can_be_changed(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    upload(page, "#import", "a.csv", "HS code;Description;Gross weight, kg\n110100;Мука;90\n".encode("cp1251"))
+    expect(page.locator("[role=alert] p").first).to_have_text(
+        "The file does not say in which encoding its letters are."
+    )
+    page.click("[data-encoding=windows-1252]")
+    expect(field(page, "goods.0.description")).to_have_value("Ìóêà")
+
+    page.click("[data-encoding=windows-1251]")
+
+    expect(field(page, "goods.0.description")).to_have_value("Мука")
+
+
+def test_what_a_registrar_has_typed_to_enrol_a_device_outlasts_the_lock(console, computers):
+    page = console.enter(computers, console.post.enrol("kz-kgd/deputy", "customs.registrar"), "enrol", pin="704913")
+    page.fill("[name=id]", "kz/truck/t-77")
+
+    page.evaluate("import('./core/session.js').then(({ lockDesk }) => lockDesk())")
+    page.fill("[name=pin]", "704913")
+    page.click("#unlock")
+
+    expect(page.locator("[name=id]")).to_have_value("kz/truck/t-77")

@@ -303,7 +303,6 @@ def test_a_recalls_hold_is_lifted_alone_beside_a_signed_one_and_resuming_is_not_
     expect(offline.locator("#history")).to_contain_text("Recall: Cleared")
 
     offline.click("#hold")
-    expect(offline.locator("dialog [data-resume]")).to_be_visible()
     offline.get_by_label("It read low").check()
     expect(offline.locator("[data-staying]")).to_contain_text("Tip-off")
     offline.fill("[name=hold-reason]", "Cleared")

@@ -82,6 +82,7 @@ Further ones are accepted, and the log keeps all of them. A firm gets only
 | reasons that a list gives for one verdict | {api.gateway.records.verdicts:MAX_REASONS} |
 | crossing certificates in one download | {api.gateway.routes.proofs.bundles:MAX_BUNDLED_CERTIFICATES} |
 | the same, as PDF | {api.gateway.routes.proofs.bundles:MAX_BUNDLED_PDFS} |
+| the same, if a filter of the console or `mrn` chooses them | {api.gateway.routes.proofs.bundles:MAX_CHOSEN_TRIPS} |
 
 ## Reports
 

@@ -284,12 +284,20 @@ export function withTimeout(signal, timeout_ms) {
  * @param {string} subject
  * @returns {Promise<{ events: import("../records.js").Event[], next: number }>}
  */
-export async function statementsAbout(subject, from = 0) {
+export const statementsAbout = (subject, from = 0) => eventsFrom(from, { subject });
+
+/**
+ * Read the event stream up to the end of the final log. It is then closed, because a browser has few connections for
+ * all its tabs.
+ * @param {number} from
+ * @param {{ subject?: string, kind?: string }} filter
+ */
+export async function eventsFrom(from, filter) {
   const reading = new AbortController();
   const signal = withTimeout(reading.signal, TIMEOUT_MS);
   const result = { events: /** @type {any[]} */ ([]), next: from };
   try {
-    const { body } = await request(query("v1/events", { subject, from }), { signal });
+    const { body } = await request(query("v1/events", { ...filter, from }), { signal });
     const reader = /** @type {ReadableStream} */ (body).pipeThrough(new TextDecoderStream()).getReader();
     for (let rest = ""; ;) {
       const { done, value } = await orAway(reader.read());
@@ -300,9 +308,9 @@ export async function statementsAbout(subject, from = 0) {
         const id = block.match(/^id: (\d+)$/m);
         if (id) result.next = Number(id[1]) + 1;
         const data = block.match(/^data: (.*)$/m);
-        if (data && block.includes("event: statement")) {
+        if (data && /^event: (statement|verdict)$/m.test(block)) {
           const event = JSON.parse(data[1]);
-          result.events.push({ ...event, payload: payloadOf(event.statement) });
+          result.events.push(event.statement ? { ...event, payload: payloadOf(event.statement) } : event);
         }
         // This comment marks the current end of the log.
         if (/^: (final up to|alive)/m.test(block)) return result;

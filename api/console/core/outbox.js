@@ -11,7 +11,7 @@ import { Observable } from "./observable.js";
 import { requireVersions } from "./required-versions.js";
 import { session } from "./session.js";
 import { signStatement } from "./signing.js";
-import { readAll, remove, write } from "./store.js";
+import { readAll, remove, transact, write } from "./store.js";
 
 /**
  * @typedef {{ hash: Uint8Array, type: string, bytes: Uint8Array<ArrayBuffer> }} Upload A file that a statement names.
@@ -117,6 +117,24 @@ export async function submit(statement) {
   uploading.abort(); // a photo never holds up a statement
   send();
   return entry;
+}
+
+/**
+ * List statements that were sent without the outbox, and that the ledger has accepted.
+ * @param {Pick<OutboxEntry, "id" | "raw" | "kind" | "subject" | "state">[]} sent
+ */
+export async function addSent(sent) {
+  const common = { by: session.value.key?.participant ?? "", signed_ms: Date.now(), outcome: null, detail: "" };
+  const entries = sent.map((each) => ({
+    ...each,
+    ...common,
+    ...(each.state === "final" && { raw: new Uint8Array() }),
+  }));
+  await transact(["outbox"], "readwrite", (store) => {
+    for (const entry of entries) store.put(entry, entry.id);
+  });
+  outbox.set(newestFirst([...entries, ...outbox.value]));
+  send();
 }
 
 /**

@@ -128,6 +128,9 @@ export function matchesFilter(typed, texts) {
   return !wanted || texts.some((text) => searchKey(text ?? "").includes(wanted));
 }
 
+/** @param {string} degrees a place on the ledger has millionths */
+const inMillionths = (degrees) => Math.round(Number(degrees) * 1e6);
+
 /**
  * Seals, plates and containers are dictated, and typed on Russian and Chinese keyboards. If normalising spaces,
  * case, full-width or Cyrillic letters gives an identifier that matches `pattern`, return that; otherwise the text.
@@ -146,6 +149,9 @@ export function normaliseIdentifier(text, pattern) {
     latin.replace(/^FLEET/, "fleet"),
     latin.replaceAll("-", ""),
     bare.toLowerCase(),
+    latin.replace(/(?<=@)(-?\d{1,2}\.\d+),(-?\d{1,3}\.\d+)$/, (_, north, east) =>
+      [north, east].map(inMillionths).join(),
+    ),
   ];
   return spellings.find((each) => new RegExp(pattern, "u").test(each)) ?? typed;
 }

@@ -2,7 +2,7 @@
 
 import { hex } from "./bytes.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "./format.js";
-import { alertTokens, authenticate, GatewayError, get, request, subjectPath, tokensOf } from "./gateway.js";
+import { alertTokens, authenticate, GatewayError, get, subjectPath, tokensOf } from "./gateway.js";
 import { draftKeyOf, generateKey, people, savePerson, signingKey, updatePerson, wrappedKeyOf } from "./keyring.js";
 import { Observable } from "./observable.js";
 import { closings } from "./store.js";
@@ -36,16 +36,19 @@ const LOCKED_ALERTS_MS = 12 * HOUR_MS;
 const EXPIRY_NOTICE_MS = 5 * DAY_MS;
 const PENDING_CHECK_MS = 1_000;
 const ACTIVE_CHECK_MS = 30_000;
-// The gateway drops enrolment requests that are not repeated.
-const REQUEST_AGAIN_MS = 10 * MINUTE_MS;
+// The gateway drops enrolment requests that are not repeated, and its answer tells of a decline.
+const REQUEST_AGAIN_MS = 5_000;
 const DEMO_STORAGE_KEY = "comity.demo";
 
 /** @type {Observable<Session>} */
 export const session = new Observable(/** @type {Session} */ ({ phase: "signed_out" }));
 
+/** The thumbprint of the key whose request the registrar has declined, if any. */
+export const declinedKey = new Observable("");
+
 const otherTabs = new BroadcastChannel("comity.session");
 let checkTimer = 0;
-let requested_ms = 0;
+let requested_ms = Number.NEGATIVE_INFINITY;
 let active_ms = Date.now();
 // Counts changes of user, so that a late answer about the previous one is discarded.
 let generation = 0;
@@ -80,10 +83,11 @@ export const keyOutcome = (refusal) => refusal?.message.replaceAll(" ", "_") ?? 
  * @param {Person} person
  * @param {import("./keyring.js").StoredKey} key
  */
-async function requestEnrolment({ participant, role, name }, { cose }) {
-  const json = { participant, key: hex(cose), roles: [role], description: name || null };
-  await request("v1/enrolments", { method: "POST", anonymous: true, json });
-  requested_ms = Date.now();
+export async function requestEnrolment({ participant, role, name }, { cose, kid }, repeat = false) {
+  const json = { participant, key: hex(cose), roles: [role], description: name || null, repeat };
+  requested_ms = performance.now();
+  const { declined } = await get("v1/enrolments", { method: "POST", anonymous: true, json });
+  declinedKey.set(declined ? hex(kid) : "");
 }
 
 /**
@@ -151,8 +155,8 @@ async function check(id, lock) {
   session.set({ ...next, draftKey: draftKey ?? undefined });
   const isUnknown = next.refusal?.code === "token_untrusted" && !keyOutcome(next.refusal).startsWith("key_");
   const awaited = next.person?.next ?? (isUnknown ? person?.key : undefined);
-  if (person && awaited && Date.now() - requested_ms > REQUEST_AGAIN_MS) {
-    requestEnrolment(person, awaited).catch(() => null);
+  if (person && awaited && performance.now() - requested_ms > REQUEST_AGAIN_MS) {
+    requestEnrolment(person, awaited, true).catch(() => null);
   }
   const pause_ms = next.phase === "pending" || awaited ? PENDING_CHECK_MS : ACTIVE_CHECK_MS;
   checkTimer = setTimeout(check, pause_ms, id, lock);

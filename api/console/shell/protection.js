@@ -1,11 +1,14 @@
 // The fields with which a person chooses a PIN or a passkey, and the screens of a key that is not accepted yet.
 
+import { hex } from "../core/bytes.js";
 import { GatewayError } from "../core/gateway.js";
 import { t } from "../core/i18n.js";
+import { useObservable } from "../core/observable.js";
+import { declinedKey, requestEnrolment } from "../core/session.js";
 import { thumbprint } from "../core/signing.js";
 import { errorText } from "../core/terms.js";
 import { MIN_PIN_LENGTH, newPasskeyLock, newPinLock, supportsPasskeys, UnlockError } from "../core/vault.js";
-import { FormError, html, RadioField, TextField } from "../ui/index.js";
+import { ActionButton, FormError, html, Notice, RadioField, TextField } from "../ui/index.js";
 
 /** A PIN that repeats a short group, or counts up or down, is among the first that anybody tries. */
 const isGuessable = (pin) => /^(.{1,3})\1+$/.test(pin) || "01234567890 9876543210".includes(pin);
@@ -45,7 +48,17 @@ export function reportingErrors(handler, pinField = "") {
   };
 }
 
-/** The digits that the registrar compares before enrolling a key. */
-export const KeyDigits = ({ kid, participant }) => html`
-  <div class="key-digits"><p class="digits">${thumbprint(kid)}</p><p class="muted">${participant}</p></div>
-`;
+export function useIsDeclined(person) {
+  const declined = useObservable(declinedKey);
+  return Boolean(person) && declined === hex((person.next ?? person.key).kid);
+}
+
+/** The digits that the registrar compares before enrolling a person's newest key, and whether that was declined. */
+export function KeyDigits({ person }) {
+  const key = person.next ?? person.key;
+  const again = html`<${ActionButton} small id="ask-again" action=${() => requestEnrolment(person, key)}>${t("enter.ask_again")}<//>`;
+  return html`
+    ${useIsDeclined(person) && html`<${Notice} tone="danger" role="alert" action=${again}>${t("enter.declined.advice")}<//>`}
+    <div class="key-digits"><p class="digits">${thumbprint(key.kid)}</p><p class="muted">${person.participant}</p></div>
+  `;
+}

@@ -28,7 +28,7 @@ import {
 } from "../ui/index.js";
 import { useEffect, useLayoutEffect, useState } from "../vendor/hooks.js";
 import { Avatar, Brand, LanguageSelect } from "./parts.js";
-import { KeyDigits, newLock, ProtectionFields, reportingErrors } from "./protection.js";
+import { KeyDigits, newLock, ProtectionFields, reportingErrors, useIsDeclined } from "./protection.js";
 
 const ROLES = ["customs.officer", "customs.registrar", "carrier", "declarant", "agency", "auditor"];
 
@@ -196,10 +196,11 @@ function Pending({ person, lock, refusal }) {
   const outcome = keyOutcome(refusal);
   const hasEnded = outcome === "key_expired" || outcome === "key_revoked";
   const isPaused = outcome === "key_suspended" || outcome === "key_not_yet_valid";
-  let title = t("enter.wait");
+  const isDeclined = useIsDeclined(person);
+  let title = t(isDeclined ? "enter.declined" : "enter.wait");
   let content = html`
-    <${KeyDigits} kid=${(person.next ?? person.key).kid} participant=${person.participant} />
-    <p class="muted">${t("enter.waiting")}</p>
+    <${KeyDigits} person=${person} />
+    ${!isDeclined && html`<p class="muted">${t("enter.waiting")}</p>`}
   `;
   if (refusal.code !== "token_untrusted" && !refusal.isTemporary) {
     [title, content] = [t("session.sign_in"), html`<${ComputerFault} refusal=${refusal} />`];

@@ -147,10 +147,10 @@ function Standing({ entry, previous }) {
 
 /**
  * Follow the statements of one decision. `children` are shown once they are settled and one of them stands; `onRetry` is
- * offered if none does.
- * @param {{ ids: string[], onRetry?: () => void, children?: Content }} props
+ * offered if none does. `untilRecorded` says what does not hold yet.
+ * @param {{ ids: string[], onRetry?: () => void, untilRecorded?: Content, children?: Content }} props
  */
-export function Progress({ ids, onRetry, children }) {
+export function Progress({ ids, onRetry, untilRecorded, children }) {
   const stored = useObservable(outbox);
   const entries = ids.flatMap((id) => stored.filter((each) => each.id === id));
   const element = useFocus();
@@ -167,7 +167,7 @@ export function Progress({ ids, onRetry, children }) {
       ${failure && isAnyFinal && html`<${Notice} tone="warning" title=${t("sign.partly")} />`}
       ${!failure && html`<${Steps} steps=${steps} reached=${STEPS.indexOf(entry.state) + 1} />`}
       ${entries.length > 1 && html`<ol class="standing">${entries.map((each, at) => html`<${Standing} entry=${each} previous=${entries[at - 1]} />`)}</ol>`}
-      ${entry.state === "signed" && html`<p class="muted">${waitingText(entry)}</p>`}
+      ${entry.state === "signed" && html`${untilRecorded}<p class="muted">${waitingText(entry)}</p>`}
       ${entry.state === "final" && Boolean(entry.photos?.length) && html`<p class="muted" data-photo-waits>${t("signed.photo_waits")}</p>`}
       ${entry.photo_refused && html`<${Notice} tone="warning" title=${t("sign.no_photo")}>${errorText(entry.photo_refused)}<//>`}
       ${isAnyFinal && !isUnsettled(entry) && children}
@@ -224,7 +224,7 @@ export function StatementSummary({ statement, children }) {
  * @param {(statement: Statement) => ReviewAids} [props.aids] those that depend on the language, which may change
  * @param {(statement: Statement) => Promise<void>} [props.beforeSign] a `FormError` from it returns to the form
  * @param {(statement: Statement, ids: string[]) => Content} [props.done] shown once the statement is final
- * @param {(statement: Statement) => Promise<void>} [props.onSign] awaited just before the signature
+ * @param {(statement: Statement) => Promise<Content>} [props.onSign] awaited just before the signature; may return a warning
  * @param {(isSigned: boolean) => void} [props.onSigned] called with false when a refused statement is reopened
  * @param {string} [props.cancel] where to go when the form is discarded
  * @param {boolean} [props.danger]
@@ -244,7 +244,9 @@ export function SignForm({
   danger,
   children,
 }) {
-  const [{ statement, ids }, setStep] = useState(/** @type {{ statement?: Reviewed, ids?: string[] }} */ ({}));
+  const [{ statement, ids, warning }, setStep] = useState(
+    /** @type {{ statement?: Reviewed, ids?: string[], warning?: Content }} */ ({}),
+  );
   const [refusal, setRefusal] = useState(/** @type {GatewayError | null} */ (null));
   useEffect(() => {
     if (kind) outdatedLedger(kind).then(setRefusal);
@@ -256,7 +258,7 @@ export function SignForm({
       onSigned?.(false);
       setStep({});
     };
-    return html`<${Progress} ids=${ids} onRetry=${retry}>${done?.(statement, ids)}<//>`;
+    return html`<${Progress} ids=${ids} onRetry=${retry} untilRecorded=${warning}>${done?.(statement, ids)}<//>`;
   }
   if (statement) {
     const mayProceed = async () => {
@@ -271,11 +273,11 @@ export function SignForm({
       }
     };
     const sign = async () => {
-      await onSign?.(statement);
+      const warning = await onSign?.(statement);
       const signed = [];
       for (const step of stepsOf(statement)) signed.push((await submit(step)).id);
       onSigned?.(true);
-      setStep({ statement, ids: signed });
+      setStep({ statement, ids: signed, warning });
       await form.discard();
     };
     const reviewed = { ...statement, ...aids?.(statement) };

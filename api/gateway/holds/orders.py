@@ -11,7 +11,14 @@ from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_
 from comity._api.gateway.holds import follower
 from comity._api.gateway.holds.alarms import close_alarm
 from comity._api.gateway.holds.context import HoldContext
-from comity._api.gateway.holds.hold import TruckHold, holds_naming, identifiers_of, kind_of_id, recall_in
+from comity._api.gateway.holds.hold import (
+    TruckHold,
+    holds_lifted_by,
+    holds_naming,
+    identifiers_of,
+    kind_of_id,
+    recall_in,
+)
 from comity._api.gateway.holds.listing import LEDGER_TIMEOUT_S, TripFinder, remember_freed_trips, truck_rows
 from comity._api.gateway.models.lanes import HoldRequest, OrderRequest
 from comity._api.gateway.upstream.recalls import find_recall
@@ -220,9 +227,11 @@ async def preview_lift(context: HoldContext, mrn: str, hold_ids: Collection[str]
         row["staying"] = [hold.row() for hold in stopping if hold.lift_id not in holds]
         row["needs_note"] = bool(row["movement"]) and any(hold["alarm"] for hold in row["holds"])
         signed = {choices[hold.id] for hold in chosen if hold.entry and hold.movement == row["movement"]}
+        resumable = {hold.id for hold in holds_lifted_by(stopping, held_trip)} if held_trip else set()
         for hold in row["holds"]:
             state = "unsettled" if hold["id"] in unsettled else "settled"
             hold["recall_state"] = state if hold["kind"] == "recall" else None
             hold["choice"] = choices[hold["id"]]
             hold["needs_resume"] = row["on_ledger"] and hold["choice"] in signed
+            hold["lifted_by_resume"] = hold["id"] in resumable
     return {"trucks": rows, "complete": finder.is_complete and is_current, "current": is_current}

@@ -707,6 +707,7 @@ class Asked(Model):
         description="The participant has had a key before: sign `registry.rotate`, not `registry.enrol`."
     )
     privileged: bool = Field(description="The key would act for customs, or as a terminal, an agency or an auditor.")
+    declined_before: bool = Field(False, description="A registrar has declined this key in the last 30 days.")
 
 
 class DeclinedRequest(Model):

@@ -63,6 +63,9 @@ class HoldToLift(PlacedHold):
     )
     choice: str = Field(description="Holds with the same value come from one decision, and are offered as one.")
     needs_resume: bool = Field(description="Its decision holds the trip on the ledger too, until a signed `resume`.")
+    lifted_by_resume: bool = Field(
+        description="A `resume` would lift it. To keep one of these, lift the others by their ids, and do not resume."
+    )
 
 
 class TruckToFree(HeldTruck):

@@ -68,6 +68,10 @@ class LocalConsole:
         self.gateway._execute(*request)
         self._finalise()
 
+    def finalise(self) -> None:
+        """Make what the test has written final, so that event streams have it."""
+        self.gateway._portal.call(self._finalise)
+
     def _finalise(self) -> None:
         self.gateway.gateway.pool.finality.advance(self.post.chain.size, self.post.note())
 
@@ -80,7 +84,7 @@ class LocalConsole:
         def add_key(route: Route) -> None:
             key = bytes.fromhex(route.request.post_data_json["key"])
             self.post.must("registry.rotate", registrar_of(participant), participant, {"key": key})
-            self.gateway._portal.call(self._finalise)
+            self.finalise()
             route.fulfill(status=202, json={})
 
         page = computers.open("about:blank", **options)

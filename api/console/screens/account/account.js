@@ -8,7 +8,7 @@ import { theme } from "../../core/preferences.js";
 import { href } from "../../core/router.js";
 import { IDLE_LOCK_MS, session, signIn } from "../../core/session.js";
 import { thumbprint } from "../../core/signing.js";
-import { KeyDigits, newLock, ProtectionFields, reportingErrors } from "../../shell/protection.js";
+import { KeyDigits, newLock, ProtectionFields, reportingErrors, useIsDeclined } from "../../shell/protection.js";
 import { Renew } from "../../shell/welcome.js";
 import { Button, Card, Facts, Form, html, Notice, Page, TextField, useForm } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
@@ -77,11 +77,12 @@ export function Account({ caller }) {
 /** Replaces a key that expires soon or has no lock. The old key keeps signing until the new one is enrolled. */
 export function Renewal() {
   const { person, lock } = useObservable(session);
+  const isDeclined = useIsDeclined(person);
   const [first] = useState(person?.key.kid.join());
   if (!person) return null;
   let content = html`<${Renew} person=${person} lock=${lock} />`;
   if (person.next) {
-    content = html`<h2>${t("enter.wait")}</h2><${KeyDigits} kid=${person.next.kid} participant=${person.participant} />`;
+    content = html`<h2>${t(isDeclined ? "enter.declined" : "enter.wait")}</h2><${KeyDigits} person=${person} />`;
   }
   const isRenewed = person.key.kid.join() !== first;
   return html`

@@ -2,9 +2,10 @@
 
 import { getCached, useData } from "../../core/data.js";
 import { decimal, mass } from "../../core/format.js";
-import { ifRefused, subjectPath } from "../../core/gateway.js";
+import { get, ifRefused, subjectPath } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
 import { documentNumber } from "../../core/names.js";
+import { session } from "../../core/session.js";
 import { Badge, Card, html, RecordLink, Status, stateName, Table } from "../../ui/index.js";
 import { KINDS_PATH, kindTitle, useKinds } from "./kinds.js";
 
@@ -20,6 +21,18 @@ export const amountText = (unit, amount) => {
   return unit === "mass" ? mass(amount) : t("certificate.trips", { n: decimal(amount) });
 };
 
+/** Each truck's share of a lot is rounded down to a gram, which must not read as a remainder of a large quantity. */
+export const balanceText = (unit, amount, total) =>
+  amountText(unit, unit === "mass" && total >= 1_000_000 ? Math.round(amount / 100) * 100 : amount);
+
+/** A firm may see that its trip has used a document, and not the document itself. */
+function DocumentLink({ id, number }) {
+  const path = `v1/records/document/${subjectPath(id)}`;
+  const seesAll = session.value.caller?.seesAll;
+  const { data } = useData(seesAll ? null : `readable/${id}`, { load: () => get(path).catch(ifRefused(null)) });
+  return seesAll || data ? html`<${RecordLink} contract="document" subject=${id}>${number}<//>` : number;
+}
+
 export const preloadCoverage = (collection, subject) =>
   Promise.all([getCached(KINDS_PATH, 60_000), getCached(pathOf(collection, subject))]).catch(ifRefused(null));
 
@@ -33,7 +46,7 @@ const columnsOf = (rows, neededTitle) => [
   {
     title: t("certificate.printed_number"),
     value: ({ id }) => id,
-    cell: ({ id, number }) => (id ? html`<${RecordLink} contract="document" subject=${id}>${number}<//>` : "—"),
+    cell: ({ id, number }) => (id ? html`<${DocumentLink} id=${id} number=${number} />` : "—"),
   },
   {
     title: t("field.state"),
@@ -55,7 +68,7 @@ function writtenOff({ unit, uses }) {
   const total = uses.reduce((sum, { amount }) => sum + amount, 0);
   const mrns = [...new Set(uses.map(({ mrn }) => mrn))];
   const link = (mrn) => html`<span class="subline"><${RecordLink} contract="escort" subject=${mrn} /></span>`;
-  return html`${total ? amountText(unit, total) : "—"}${mrns.map(link)}`;
+  return html`${total ? balanceText(unit, total, total) : "—"}${mrns.map(link)}`;
 }
 
 /** One row for each document that is presented or was used, and one for each problem. */

@@ -31,7 +31,7 @@ import { OpenFile } from "../records/files.js";
 import { RecordList } from "../records/list.js";
 import { Comparison, inOrder, Reason } from "../records/parts.js";
 import { profiles } from "../records/profiles.js";
-import { amountText } from "./coverage.js";
+import { amountText, balanceText } from "./coverage.js";
 import { FORMS } from "./forms.js";
 import { KINDS_PATH, kindTitle, useKinds } from "./kinds.js";
 
@@ -78,8 +78,8 @@ function WriteOffs({ record: { unit, quantity, used, remaining, write_offs: rows
   ];
   const figures = [
     [t("certificate.quantity"), amountText(unit, quantity)],
-    [t("certificate.written_off"), amountText(unit, used)],
-    [t("certificate.remaining"), html`<strong>${amountText(unit, remaining)}</strong>`],
+    [t("certificate.written_off"), balanceText(unit, used, quantity)],
+    [t("certificate.remaining"), html`<strong>${balanceText(unit, remaining, quantity)}</strong>`],
   ];
   return html`
     <${Card} flush title=${t("certificate.balance")}>
@@ -163,7 +163,24 @@ function Certificates({ query }) {
   return html`<${RecordList} contract="document" filter=${query} columns=${columns} controls=${controls} about=${t("certificate.about")} />`;
 }
 
-outlooks.set("document", (_, result) => stoppedTrucks(result));
+/** The trips that have used a document which the statement takes out of force. Its agency may know no more of them. */
+function affectedTrips({ record }, before) {
+  if (!["suspended", "withdrawn"].includes(record.state) || record.state === before?.state) return [];
+  const { write_offs: uses, used, mrn } = record;
+  const line = (key, mrns) => mrns.length > 0 && t(key, { trips: [...new Set(mrns)].join(", ") });
+  const mrnsOf = (isUnderWay) => uses.filter(({ under_way }) => under_way === isUnderWay).map((each) => each.mrn);
+  return [
+    line("certificate.affects.under_way", mrnsOf(true)),
+    line("certificate.affects.gone", mrnsOf(false)),
+    line("certificate.affects.named", uses.length ? [] : [mrn].filter(Boolean)),
+    used > uses.reduce((sum, { amount }) => sum + amount, 0) && t("certificate.affects.earlier"),
+  ].filter(Boolean);
+}
+
+outlooks.set("document", (after, result) => {
+  const [{ isTrouble, lines }, affected] = [stoppedTrucks(result), affectedTrips(after, result.before)];
+  return { isTrouble: isTrouble || affected.length > 0, lines: [...lines, ...affected] };
+});
 
 export const screens = { certificates: Certificates };
 

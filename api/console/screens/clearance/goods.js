@@ -213,8 +213,13 @@ export function Documents({ record, content, caller, title = t("field.documents"
   ];
   const isConfidential =
     !mayListFiles(caller) && (record.content.attachments?.length > 0 || record.attachments.length > 0);
-  const withoutFile = (document) =>
-    isConfidential ? t("documents.confidential") : !hashOf(document) && t("documents.no_file");
+  // The invoice of an imported sheet has no file of its own, because it is that sheet.
+  const original = content.original?.format === "tabular" && fileOf(content.original);
+  const withoutFile = (document) => {
+    if (isConfidential) return t("documents.confidential");
+    if (hashOf(document)) return false;
+    return original && document.kind === "invoice" ? t("documents.in_original") : t("documents.no_file");
+  };
   const line = ({ document, file }) => html`
     <li>
       <${Icon} name=${file ? "paperclip" : "file-text"} />

@@ -1,6 +1,6 @@
 // The page of a declaration: what is declared, with which documents, and what each side has decided.
 
-import { preload, useData } from "../../core/data.js";
+import { preload, recall, useData, useSource } from "../../core/data.js";
 import { mass, money } from "../../core/format.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { participantLabel } from "../../core/names.js";
@@ -52,7 +52,7 @@ import { Imports } from "./imports.js";
 import { SHORT_FORMS } from "./refusal.js";
 import { hasGoodsLeft, isScaleDifference } from "./remainder.js";
 import { OtherExports } from "./shared-import.js";
-import { RefusedBadge, Trucks, trucksSource } from "./trucks.js";
+import { plateOf, RefusedBadge, Trucks, trucksSource } from "./trucks.js";
 
 /** @import { Declaration } from "../../records.js" */
 
@@ -195,6 +195,18 @@ function goodsText({ goods, goods_list: list }) {
   return count > 1 ? t("declaration.items", { items: count }) : pair(t("field.hs"), goods[0]?.hs);
 }
 
+const objectionsPath = (ucr) => `${declarationPath(ucr)}/objections`;
+const trucksInDoubt = (ucr) =>
+  recall(objectionsPath(ucr))
+    ?.waiting.map((mrn) => plateOf(ucr, mrn) || mrn)
+    .join(", ") ?? "";
+
+function useTrucksInDoubt({ subject, tasks }) {
+  const isAsked = tasks.some(({ events }) => events.includes("free_trucks"));
+  useData(isAsked ? objectionsPath(subject) : null, { every_ms: 3 * SUMMARY_REFRESH_MS });
+  useSource(isAsked ? trucksSource(subject) : null);
+}
+
 /** Why the declaration waits: the reason for its main button, or for whoever is to act. */
 function headline(view) {
   const { record, tasks } = view;
@@ -203,7 +215,7 @@ function headline(view) {
   if (event.includes("amendment")) return t("amendment.title");
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
   if (event === "assign_import") return questionText(view);
-  if (event === "free_trucks") return t("freeing.headline");
+  if (event === "free_trucks") return [t("freeing.headline"), trucksInDoubt(record.ucr)].join(" ").trim();
   if (event === "cancel_import") {
     const isUnknown = record.imports.some(({ procedure }) => procedure?.awaits_answer && procedure.kind === "unknown");
     return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");
@@ -261,6 +273,7 @@ profiles.set("declaration", {
   Actions,
   Advice,
   headline,
+  useRelated: useTrucksInDoubt,
   party: declarantOf,
   // Once the goods have left, a request to withdraw can only be refused, and that is its answer.
   suggested: (_, awaited) =>

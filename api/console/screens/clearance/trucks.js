@@ -33,7 +33,7 @@ export const plateOf = (ucr, mrn) =>
   vehicleName(recall(trucksSource(ucr).key)?.find((each) => each.mrn === mrn)?.vehicle ?? "");
 
 /** One plate can make several trips of a lot, so a decision shows the movement's number too. */
-export const truckLabel = (ucr, mrn) => [plateOf(ucr, mrn), mrn].filter(Boolean).join(" · ");
+export const truckLabel = (ucr, mrn) => [plateOf(ucr, mrn).replaceAll(" ", "\u00a0"), mrn].filter(Boolean).join(" · ");
 
 export const isOffered = (view, event) => Boolean(offerOf(view, event)) && !offerOf(view, event).refused;
 

@@ -5,6 +5,7 @@ import { fetchFile, saveBlob } from "../../core/files.js";
 import { decimal, duration } from "../../core/format.js";
 import { getAll, query as withQuery } from "../../core/gateway.js";
 import { language, t } from "../../core/i18n.js";
+import { useObservable } from "../../core/observable.js";
 import { chosenPost, usePost, withPost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
 import {
@@ -26,16 +27,23 @@ import { PostPicker } from "../../ui/post.js";
 import { ListedVerdict, reasonsOf, VerdictWithReason, verdictName } from "../movement/verdict.js";
 import { RecalledTrips } from "../recalls/parts.js";
 import { mayPass, secondLanguage } from "./pass.js";
-import { MOVING, matches, stagesOf, tripColumns, useFleet } from "./trips.js";
+import {
+  MAX_LISTED_TRIPS,
+  MOVING,
+  matches,
+  stagesOf,
+  tripColumns,
+  tripsSource,
+  useFleet,
+  VERDICTS_REFRESH_MS,
+} from "./trips.js";
+import { ENDED_DAYS, endedInTrouble, endedSource, newVerdicts } from "./watch.js";
 
-const MAX_LISTED_TRIPS = 5_000;
-// The gateway's limit on the PDFs of one download.
+// The gateway's limits on the PDFs of one download, and on the trips that it can name.
 const MAX_PRINTED = 200;
+const MAX_CHOSEN = 300;
 const BUNDLE_TIMEOUT_MS = 30 * 60_000;
 const HISTORY_DAYS = 7;
-const ENDED_DAYS = 30;
-// The verdicts of a whole period are too costly to poll often.
-const VERDICTS_REFRESH_MS = 300_000;
 const SOON_MS = 15 * 60_000;
 
 /** A filter is a stage, `trouble` or `moving`. */
@@ -117,9 +125,9 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
 
 /** A trip leaves the board when it ends, but customs can still refuse its goods, or an agency withdraw a document. */
 function EndedInTrouble({ onBoard }) {
-  const period = periodOf({}, ENDED_DAYS);
-  const { data: trips = [], error } = useSource(tripsSource(timesOf(period), true), VERDICTS_REFRESH_MS);
-  const rows = trips.filter((trip) => trip.verdict?.in_order === "no" && !onBoard.some(({ mrn }) => mrn === trip.mrn));
+  const { data: trips = [], error } = useSource(endedSource(), VERDICTS_REFRESH_MS);
+  useObservable(newVerdicts);
+  const rows = endedInTrouble(trips, onBoard);
   if (!rows.length) return html`<${ErrorNotice} error=${error} />`;
   const { vehicle, mrn, planned } = tripColumns();
   const verdict = {
@@ -128,7 +136,7 @@ function EndedInTrouble({ onBoard }) {
   };
   return html`
     <${Card} id="ended-in-trouble" flush title=${t("fleet.ended")} count=${rows.length}>
-      <${Table} plain label=${t("fleet.ended")} columns=${[vehicle, mrn, planned, verdict]} rows=${rows} pageSize=${5} rowKey=${(trip) => trip.mrn} />
+      <${Table} plain label=${t("fleet.ended")} columns=${[vehicle, mrn, planned, verdict]} rows=${rows} pageSize=${5} key=${rows[0].mrn} rowKey=${(trip) => trip.mrn} />
       <p class="card-note">${t("fleet.ended.about", { days: ENDED_DAYS })}</p>
     <//>
   `;
@@ -143,26 +151,26 @@ export function Fleet({ query, caller }) {
   `;
 }
 
-const tripsSource = (filter, verdicts = false) => ({
-  key: withQuery("trips", { ...filter, verdicts }),
-  load: () => getAll("v1/trips", "trips", { ...filter, verdicts }, MAX_LISTED_TRIPS + 1),
-});
-
 export const preloadTrips = ({ query }) =>
   preload(tripsSource({ ...timesOf(periodOf(query, HISTORY_DAYS)), post: chosenPost.value }));
 
 /** Printing is slow, so a long period is offered only as proof files. Both downloads have an index. */
-function Downloads({ period, post, trips }) {
+function Downloads({ period, post, trips, isFiltered }) {
+  const mrn = isFiltered ? trips.map((trip) => trip.mrn).join() : "";
   const save = (pdf) => async () => {
     const languages = { language: language.value, second: secondLanguage() };
-    const path = withQuery("v1/certificates", { ...timesOf(period), post, index: true, pdf, ...languages });
+    const path = withQuery("v1/certificates", { ...timesOf(period), post, mrn, index: true, pdf, ...languages });
     saveBlob(await fetchFile(path, undefined, BUNDLE_TIMEOUT_MS), `certificates-${period.from}-${period.to}.zip`);
   };
   const isLong = trips.length > MAX_PRINTED;
+  const isTooLong = isFiltered && trips.length > MAX_CHOSEN;
+  const advice = isTooLong
+    ? t("trips.too_many_chosen", { n: MAX_CHOSEN })
+    : t("trips.too_many_pdfs", { n: MAX_PRINTED });
   return html`
-    ${isLong && html`<span class="small muted">${t("trips.too_many_pdfs", { n: MAX_PRINTED })}</span>`}
+    ${isLong && html`<span class="small muted">${advice}</span>`}
     <${ActionButton} id="certificates" icon="download" action=${save(true)} disabled=${!trips.length || isLong}>${t("trips.certificates")}<//>
-    <${ActionButton} id="proof-files" variant="quiet" action=${save(false)} disabled=${!trips.length}>${t("trips.without_pdfs")}<//>
+    <${ActionButton} id="proof-files" variant="quiet" action=${save(false)} disabled=${!trips.length || isTooLong}>${t("trips.without_pdfs")}<//>
   `;
 }
 
@@ -174,7 +182,9 @@ export function Trips({ query, caller }) {
   const result = useSource(tripsSource(filter, onlyWarnings), onlyWarnings ? VERDICTS_REFRESH_MS : 30_000);
   const isWanted = (trip) => matches(trip, query.q ?? "") && (!onlyWarnings || trip.verdict.needs_attention);
   const loadAll = async () => (await getAll("v1/trips", "trips", filter)).filter(isWanted);
-  const action = html`<${PostPicker} /><${Downloads} period=${period} post=${filter.post} trips=${result.data ?? []} />`;
+  const shown = result.data?.filter(isWanted) ?? [];
+  const isFiltered = onlyWarnings || Boolean(query.q);
+  const action = html`<${PostPicker} /><${Downloads} period=${period} post=${filter.post} trips=${shown} isFiltered=${isFiltered} />`;
   const list = (trips) => {
     const rows = trips.filter(isWanted);
     const { vehicle, mrn, planned, way, status, carrier, mass } = tripColumns();

@@ -3,11 +3,12 @@
 // ## Carrier
 //
 // **Movements** begins with the ended trips of the last 30 days that are not in order. Next come trucks in trouble,
-// such as a stop, a finding or a missed time limit, and the page alerts you to each new one. A suspended recognition
+// such as a stop, a finding or a missed time limit, and the console counts both and alerts you to each new one.
+// A suspended recognition
 // counts as trouble only once it stops a truck, but the truck's own page shows it at once.
 //
-// **Movement history** has each trip's verdict, with its worst reason. It also downloads the crossing certificates of a
-// period as one ZIP file, [up to a limit](docs/reference/limits.md#files).
+// **Movement history** has each trip's verdict, with its worst reason. It also downloads the crossing certificates of the
+// trips that it shows, as one ZIP file, [up to a limit](docs/reference/limits.md#files).
 //
 // A crossing pass expires, so the console renews it for as long as its page is open.
 

@@ -2,7 +2,7 @@
 
 import { preload, useSource } from "../../core/data.js";
 import { age } from "../../core/format.js";
-import { query } from "../../core/gateway.js";
+import { getAll, query } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { participantLabel, participantName } from "../../core/names.js";
 import { matchesFilter } from "../../core/parse.js";
@@ -18,6 +18,14 @@ export const stagesOf = (trips) => (trips.some(({ stage }) => stage === "ended")
 export const MOVING = ["started", "at_border", "offered", "handed_over"];
 const fleetSource = (post) => ({ key: query("v1/fleet", { post }) });
 const FLEET_EVERY_MS = 3_000;
+export const MAX_LISTED_TRIPS = 5_000;
+// The verdicts of a whole period are too costly to poll often.
+export const VERDICTS_REFRESH_MS = 300_000;
+
+export const tripsSource = (filter, verdicts = false) => ({
+  key: query("trips", { ...filter, verdicts }),
+  load: () => getAll("v1/trips", "trips", { ...filter, verdicts }, MAX_LISTED_TRIPS + 1),
+});
 
 /** The trips under way that the user may see, with trouble first. */
 export const useFleet = () => useSource(fleetSource(usePost()), FLEET_EVERY_MS);
@@ -40,7 +48,7 @@ export function troubleText({ trouble, alarm, state, adverse, masses_g, obstacle
 }
 
 export const Vehicle = ({ trip }) => html`
-  <${RecordLink} contract="escort" subject=${trip.mrn}>${vehicleName(trip.vehicle) || trip.mrn}<//>
+  <${RecordLink} contract="escort" subject=${trip.mrn}><span class="nowrap">${vehicleName(trip.vehicle) || trip.mrn}</span><//>
   <span class="subline mono">${trip.mrn}</span>
 `;
 

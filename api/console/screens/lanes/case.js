@@ -20,12 +20,20 @@ import { vehicleName } from "../../ui/map.js";
 import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { useFleet } from "../fleet/trips.js";
 import { editDistance } from "../movement/characters.js";
-import { capitalised, holdText, MASS_KINDS, movementHeadline, openFindings } from "../movement/describe.js";
+import {
+  capitalised,
+  holdText,
+  isAlarmFinding,
+  MASS_KINDS,
+  movementHeadline,
+  openFindings,
+} from "../movement/describe.js";
 import { HoldDelivery, hasOnlyOneChoice, holdingStep, liftingStep } from "../movement/hold.js";
 import { likelyMisreadings } from "../movement/tasks.js";
 import { detailText } from "../queue/gates.js";
 import { Decision } from "../records/decision.js";
 import { actionsOf, fetchView, viewPath } from "../records/profiles.js";
+import { Release } from "./alarm-release.js";
 import { askToLift, askWhyHeld } from "./hold-dialog.js";
 import { instructionText, isStillWaiting, plateOf, sendOrder, stopwatch, visitKey } from "./live.js";
 import { Readings } from "./readings.js";
@@ -35,6 +43,7 @@ const MOVING_MS = 500;
 // Their details repeat the plate, or are a program's English message.
 const WITHOUT_DETAIL = ["no_movement", "no_pass", "bad_pass", "no_answer", "outdated_ledger", "no_key", "barrier"];
 const UNIDENTIFIED = ["unknown_vehicle", "no_movement", "ambiguous", "position", "not_passed"];
+const ORDERS_THAT_HELP = { not_passed: "read_again", hold_lifted: "recall" };
 // The officer's own steps that let a stopped truck continue. The others are on the truck's page.
 const OWN_STEPS = ["escort.answer", "escort.resume", "escort.start", "escort.seal", "escort.resolve_overdue"];
 
@@ -59,6 +68,14 @@ function useIsMoving(position) {
 const useView = (mrn) =>
   useData(mrn ? viewPath("escort", mrn) : null, { load: () => fetchView("escort", mrn), every_ms: RECORD_POLL_MS });
 
+/** A portal that has raised an alarm never says yes. One that is merely silent has not seen the truck. */
+function approval({ lane, detail }, { subject, record }) {
+  const payload = { lane: lane.terminal, stands_in_for: detail.split(", ") };
+  const statement = { kind: "escort.read", subject, title: `${vehicleName(record.vehicle)} · ${subject}`, payload };
+  const isSuggested = record.finding_details.some((each) => isAlarmFinding(each) && !each.open);
+  return { statement, label: t("lanes.approve", { name: detail }), isSuggested };
+}
+
 /** What the officer can sign for this truck. A mass or a seal must be looked at first, so its answer is not suggested. */
 function stepFor(truck, view) {
   const isWaiting = truck.in_lane && truck.action === "wait";
@@ -71,6 +88,7 @@ function stepFor(truck, view) {
     );
     return { kind, label: actionName(kind), isSuggested: !isPhysical && kind !== "escort.resume" };
   }
+  if (view && truck.why === "no_approval" && !view.hold) return approval(truck, view);
   if (view && truck.why === "unread_equipment")
     return { kind: "escort.read", part: "equipment", label: t("task.equipment"), isSuggested: true };
   const lacksPlate = truck.why === "incomplete" && truck.detail.split(", ").includes("vehicle");
@@ -113,7 +131,7 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
   const { data: view } = useView(mrn);
   const { run, busy, error, result } = useAction(async (order, label) => {
     const lifting = order === "release" && view && liftingStep(view);
-    const resuming = lifting && { label: lifting.label, open: () => onSign({ truck, mrn, ...lifting }) };
+    const resuming = lifting && { mrn, label: lifting.label, open: () => onSign({ truck, mrn, ...lifting }) };
     if (resuming && hasOnlyOneChoice(view)) return resuming.open();
     const report = (outcome) => {
       const text = `${label}: ${t(`order.result.${outcome}`)}`;
@@ -133,8 +151,8 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
   const orderButton = ({ order, name = order, variant = "" }) => {
     const isPossible = truck.orders.includes(order);
     const isEnabled = isPossible && !isOver && !busy;
-    const isSuggested =
-      isPossible && order === (truck.why === "not_passed" ? "read_again" : "aside") && step && !step.isSuggested;
+    const helping = ORDERS_THAT_HELP[truck.why];
+    const isSuggested = isPossible && !step?.isSuggested && order === (helping ?? (step && "aside"));
     return html`<${Button} key=${name} data-order=${order} variant=${isSuggested ? "primary" : variant} aria-disabled=${!isEnabled}
       onClick=${() => isEnabled && run(order, t(`order.${name}`))}>${t(`order.${name}`)}<//>`;
   };
@@ -151,7 +169,7 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
       </div>
       <div class="lane-actions">
         <${Button} data-answer icon="pen-line" variant=${step?.isSuggested ? "primary" : ""} aria-disabled=${!step || isOver}
-          onClick=${() => step && !isOver && onSign({ truck, mrn, ...step })}>${step?.label ?? actionName("escort.answer")}<//>
+          onClick=${() => step && !isOver && onSign({ truck, mrn, ...step })}>${step?.label ?? t("lanes.nothing_to_sign")}<//>
         ${buttonsFor(truck).map(orderButton)}
       </div>
       <${Readings} truck=${truck} view=${view} />
@@ -190,7 +208,7 @@ function Identification({ truck, done }) {
 }
 
 /** It keeps the truck as it was shown, whatever the lane has by now. */
-export function SigningDialog({ step: { truck, mrn, kind, part, label }, caller, onClose }) {
+export function SigningDialog({ step: { truck, mrn, kind, part, statement, label }, caller, onClose }) {
   const result = useView(mrn);
   const done = html`<div><${Button} variant="primary" data-close onClick=${onClose}>${t("close")}<//></div>`;
   const decision = (view) =>
@@ -198,7 +216,9 @@ export function SigningDialog({ step: { truck, mrn, kind, part, label }, caller,
   return html`
     <${Dialog} title="${plateOf(truck)} · ${label}" onClose=${onClose}>
       <${Readings} truck=${truck} view=${result.data} />
-      ${kind ? html`<${Loaded} result=${result}>${decision}<//>` : html`<${Identification} truck=${truck} done=${done} />`}
+      ${kind && html`<${Loaded} result=${result}>${decision}<//>`}
+      ${statement && html`<${Release} statements=${[statement]} onLater=${onClose}>${done}<//>`}
+      ${!kind && !statement && html`<${Identification} truck=${truck} done=${done} />`}
     <//>
   `;
 }

@@ -2,6 +2,7 @@
 
 import { LIFTING_SHA256 } from "../../../verify/tables.js";
 import { fromHex } from "../../core/bytes.js";
+import { openDraft } from "../../core/drafts.js";
 import { get, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantLabel } from "../../core/names.js";
@@ -32,7 +33,7 @@ const Done = () => html`<div><${Button} variant="primary" data-close onClick=${c
 
 /**
  * Name the `holds` by their ids, or give a `movement` for all of its own. `sendToLane` is for an unlisted one.
- * `resuming` has the `label` and the `open` of the form that lifts a hold on the ledger.
+ * `resuming` has the `label` and the `open` of the form that ends the stop on the ledger, and the trip's `mrn`.
  */
 export const askToLift = (props) => openDialog.set({ title: "order.release", Body: LiftForm, props });
 export const askToRecord = (task) => openDialog.set({ title: "holds.record", Body: LiftNoteReview, props: { task } });
@@ -54,7 +55,15 @@ const OpenAlarm = ({ mrn }) => html`
 `;
 
 /** Enter in the field does nothing, so that a barcode scanner lifts no hold. */
-function ReasonForm({ label, action, initial = "", disabled = false, onSubmit, children }) {
+function ReasonForm({
+  label,
+  action,
+  hint = t("holds.reason.hint"),
+  initial = "",
+  disabled = false,
+  onSubmit,
+  children,
+}) {
   const [reason, setReason] = useState(initial);
   const { run, busy, error } = useAction(async () => onSubmit(reason.trim()));
   return html`
@@ -64,7 +73,7 @@ function ReasonForm({ label, action, initial = "", disabled = false, onSubmit, c
         ${label}
         <input type="text" name="hold-reason" autocomplete="off" ref=${focus} required pattern=".*\\S.*"
           maxlength=${MAX_REASON_CHARS} value=${reason} onInput=${({ target }) => setReason(target.value)} />
-        <span class="muted small">${t("holds.reason.hint")}</span>
+        <span class="muted small">${hint}</span>
       </label>
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
@@ -100,33 +109,34 @@ function LiftForm({ holds, movement, sendToLane, resuming }) {
   return html`<${LiftReview} preview=${preview} lift=${lift} resuming=${resuming} />`;
 }
 
-function NeedsResume({ holds, resuming }) {
-  const leave = () => {
-    close();
-    resuming.open();
-  };
-  const action = html`<${Button} small data-resume onClick=${leave}>${resuming.label}<//>`;
-  return html`<${Notice} tone="neutral" action=${action}><${Placements} row=${{ holds }} />${t("holds.needs_resume")}<//>`;
+/** Go on to the signature. The reason waits in that form's draft, also if findings must be answered first. */
+async function resume({ mrn, open }, reason) {
+  const draft = openDraft(`escort.resume/${mrn}`);
+  await draft.write({ ...(await draft.read()), note: reason });
+  close();
+  open();
 }
 
-/** If the gateway offers several choices, the officer ticks those to lift. */
+/**
+ * If the gateway offers several choices, the officer ticks those to lift. `resume` ends all officers' holds, so they
+ * are lifted at the gateway, and it is signed only with the last. The truck is never free in between.
+ */
 function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
   const all = [...new Map(listed.flatMap(({ holds }) => holds.map((hold) => [hold.id, hold]))).values()];
-  const signedHolds = all.filter(({ needs_resume }) => needs_resume && resuming);
-  const choices = [
-    ...Map.groupBy(
-      all.filter((hold) => !signedHolds.includes(hold)),
-      ({ choice }) => choice,
-    ).values(),
-  ];
-  const mustChoose = choices.length > 1 || signedHolds.length > 0;
+  const choices = [...Map.groupBy(all, ({ choice }) => choice).values()];
+  const mustChoose = choices.length > 1;
   const form = useForm({});
   const chosen = choices.filter((_, at) => !mustChoose || form.get(`lift-${at}`)).flat();
   const ids = chosen.map(({ id }) => id);
   const isChosen = ({ id }) => ids.includes(id);
   const trucks = listed.filter(({ holds }) => holds.some(isChosen));
   const isUnsettled = chosen.some(({ recall_state }) => recall_state === "unsettled");
-  const liftFor = (reason) => lift({ holds: ids, reason, ...(isUnsettled && { unsettled: true }) });
+  const resumable = resuming ? all.filter(({ lifted_by_resume }) => lifted_by_resume) : [];
+  const isLast = resumable.length > 0 && resumable.every(isChosen);
+  const ordered = chosen.filter((hold) => !isLast || !resumable.includes(hold)).map(({ id }) => id);
+  const liftFor = async (reason) =>
+    (!isLast || ordered.length > 0) && lift({ holds: ordered, reason, ...(isUnsettled && { unsettled: true }) });
+  const goOn = (reason) => (isLast ? resume(resuming, reason) : close());
   const [{ reason, isSigning }, setStep] = useState({ reason: "", isSigning: false });
   const [signed, setSigned] = useState(/** @type {string[] | null} */ (null));
   const by = session.value.caller?.id;
@@ -134,7 +144,8 @@ function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
   const mrns = alarmed.filter(({ needs_note }) => needs_note).map(({ movement }) => movement);
   const unanswered = trucks.filter(({ open_alarms }) => open_alarms.length > 0);
   if (signed)
-    return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} />${unanswered.map(({ movement }) => html`<${OpenAlarm} mrn=${movement} />`)}<${Done} /></div>`;
+    return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} />${unanswered.map(({ movement }) => html`<${OpenAlarm} mrn=${movement} />`)}
+      ${isLast ? html`<div><${Button} variant="primary" data-resume onClick=${() => goOn(reason)}>${resuming.label}<//></div>` : html`<${Done} />`}</div>`;
   const staying = (truck) => [...truck.holds.filter((hold) => !isChosen(hold)), ...truck.staying];
   const truckFacts = (truck) => html`
     <div>
@@ -168,7 +179,8 @@ function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
         ${mrns.map((mrn) => html`<${NoteSummary} mrn=${mrn} by=${by} />`)}
       <//>
     `;
-  const onSubmit = (typed) => (mrns.length ? setStep({ reason: typed, isSigning: true }) : liftFor(typed).then(close));
+  const onSubmit = (typed) =>
+    mrns.length ? setStep({ reason: typed, isSigning: true }) : liftFor(typed).then(() => goOn(typed));
   const choice = (holds, at) => {
     const joined = (name) =>
       placements({ holds })
@@ -178,10 +190,11 @@ function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
   };
   const isIncomplete = (all.length > 0 && !chosen.length) || (isUnsettled && !form.get("unsettled"));
   return html`
-    <${ReasonForm} label=${t("holds.reason")} action=${t(mrns.length ? "holds.continue" : "order.release")} initial=${reason} disabled=${isIncomplete} onSubmit=${onSubmit}>
+    <${ReasonForm} label=${t("holds.reason")} action=${t(mrns.length || isLast ? "holds.continue" : "order.release")}
+      hint=${t(isLast ? "form.lasting" : "holds.reason.hint")} initial=${reason} disabled=${isIncomplete} onSubmit=${onSubmit}>
       ${facts}
-      ${signedHolds.length > 0 && html`<${NeedsResume} holds=${signedHolds} resuming=${resuming} />`}
-      ${mustChoose && choices.length > 0 && html`<div><p>${t("holds.choose")}</p>${choices.map(choice)}</div>`}
+      ${mustChoose && html`<div><p>${t("holds.choose")}</p>${choices.map(choice)}</div>`}
+      ${isLast && html`<div data-needs-resume><${Notice} tone="neutral">${t("holds.needs_resume")}<//></div>`}
       ${isUnsettled && html`<${CheckboxField} form=${form} name="unsettled" label=${t("holds.lift_unsettled")} hint=${t("holds.unsettled")} />`}
       ${trucks.map(consequence)}
     <//>

@@ -5,10 +5,10 @@ import { pair, t } from "../../core/i18n.js";
 import { Button, DropZone, html, Notice, plainLabel, useAction } from "../../ui/index.js";
 import { useRef, useState } from "../../vendor/hooks.js";
 import { ONWARD_SUFFIXES } from "../journeys/onward.js";
-import { UnreadableFile } from "../records/unreadable.js";
+import { OtherEncoding, UnreadableFile } from "../records/unreadable.js";
 import { imported, replacedEntries, withoutFile } from "./content.js";
 import { forgetLayouts, readWithSaved, saveLayouts } from "./layouts.js";
-import { requestBody, sortDropped } from "./lists.js";
+import { areOneConsignment, requestBody, sortDropped } from "./lists.js";
 import { Remarks } from "./review.js";
 import { LODGE, SLOW_MS } from "./sealing.js";
 import { FileReading } from "./sheet.js";
@@ -16,22 +16,42 @@ import { FileReading } from "./sheet.js";
 function Attached({ form }) {
   const { original, lists = [] } = form.values;
   if (!original) return null;
-  const name = [original, ...lists].map((file) => file.name).join(", ");
+  const name = namesOf([original, ...lists]);
   const detach = () => form.replace({ ...form.values, original: undefined, lists: undefined });
   const action = html`<${Button} small onClick=${detach}>${t("lodge.detach")}<//>`;
   return html`<${Notice} tone="success" title=${t("lodge.imported", { name })} action=${action}>${t("lodge.imported.about")}<//>`;
 }
 
-function Replaced({ entries }) {
+function Replaced({ entries, onUndo }) {
   if (!entries?.length) return null;
   const line = ({ name, text }) => html`<li>${text ? pair(plainLabel(name), text) : plainLabel(name)}</li>`;
-  return html`<${Notice} tone="warning" role="alert" title=${t("lodge.replaced")}><ul class="replaced">${entries.map(line)}</ul><//>`;
+  const undo = onUndo && html`<${Button} small id="undo-file" onClick=${onUndo}>${t("lodge.replaced.undo")}<//>`;
+  return html`<${Notice} tone="warning" role="alert" title=${t("lodge.replaced")} action=${undo}><ul class="replaced">${entries.map(line)}</ul><//>`;
+}
+
+const namesOf = (files) => files.map(({ name }) => name).join(", ");
+
+/** Asks what further files are, because an invoice and its packing list may come one after the other. */
+function FurtherFiles({ earlier, dropped, onFiles, onCancel }) {
+  const joined = [...earlier.filter(({ name }) => !dropped.some((each) => each.name === name)), ...dropped];
+  const mayJoin = earlier.length > 0 && joined.length > dropped.length && areOneConsignment(joined);
+  return html`
+    <${Notice} tone="warning" role="alert" title=${t("lodge.further", { name: namesOf(dropped) })}>
+      <div class="actions">
+        ${mayJoin && html`<${Button} small variant="primary" id="join-files" onClick=${() => onFiles(joined)}>${t("lodge.further.join", { name: namesOf(earlier) })}<//>`}
+        <${Button} small id="replace-files" onClick=${() => onFiles(dropped)}>${t("lodge.further.replace")}<//>
+        <${Button} small variant="quiet" onClick=${onCancel}>${t("cancel")}<//>
+      </div>
+    <//>
+  `;
 }
 
 /** `initial` are the values with which the form started: whatever differs from them was entered by the user. */
 export function FromFile({ form, kind, initial }) {
   const [reading, setReading] = useState(/** @type {any} */ (form.values.unconfirmed ?? null));
   const lastDropped = useRef(/** @type {File[]} */ ([]));
+  const [further, setFurther] = useState(/** @type {File[] | null} */ (null));
+  const beforeFile = useRef(/** @type {any} */ (null));
   const { run, busy, error } = useAction(async (/** @type {any} */ chosen, /** @type {any} */ given) => {
     const { file, lists, openedBy } = chosen.files ? await sortDropped(chosen.files) : chosen;
     // An encoding holds for the files that were dropped together, and never for the next ones.
@@ -60,14 +80,26 @@ export function FromFile({ form, kind, initial }) {
     const values = isOpen ? typed : imported(typed, next, initial);
     const entries = [...((isReadAgain && values.replaced) || []), ...replacedEntries(form.values, values, initial)];
     const replaced = [...new Map(entries.map((each) => [JSON.stringify(each), each])).values()];
-    form.replace({ ...values, replaced, unconfirmed: isOpen ? next : undefined });
+    if (!isReadAgain) beforeFile.current = { values: form.values, reading };
+    form.replace({ ...values, replaced, encoding, unconfirmed: isOpen ? next : undefined });
     // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
     if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))
       setTimeout(() => form.validate());
   });
   const take = (files, encoding) => {
     lastDropped.current = files;
+    setFurther(null);
     run({ files, encoding }, undefined);
+  };
+  const { original, lists = [], fromFile, encoding } = form.values;
+  const earlier = (reading ? [reading.file, ...reading.lists, ...reading.openedBy] : [original, ...lists]).filter(
+    Boolean,
+  );
+  const drop = (files) => (reading || fromFile?.goods ? setFurther(files) : take(files, ""));
+  const undo = () => {
+    setReading(beforeFile.current.reading);
+    form.replace(beforeFile.current.values);
+    beforeFile.current = null;
   };
   const answer = (more) => run(reading, { ...reading.given, confirm: "", ...more });
   const reset = () => {
@@ -76,12 +108,14 @@ export function FromFile({ form, kind, initial }) {
   };
   const isFilled = Boolean(form.values.original || reading) || kind !== LODGE;
   return html`
-    <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && take(files, "")}>
+    <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && drop(files)}>
       <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
     <${UnreadableFile} error=${error} onEncoding=${(encoding) => take(lastDropped.current, encoding)} />
+    ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${(files) => take(files, "")} onCancel=${() => setFurther(null)} />`}
+    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take(earlier, other)} />`}
     <${Attached} form=${form} />
-    <${Replaced} entries=${form.values.replaced} />
+    <${Replaced} entries=${form.values.replaced} onUndo=${beforeFile.current && undo} />
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />
   `;

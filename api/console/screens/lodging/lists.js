@@ -9,10 +9,13 @@ const isSheet = ({ name }) => /\.(xlsx?|ods|csv|tsv|txt)$/i.test(name);
 
 /** @typedef {{ file: File, lists: File[], openedBy: File[] }} Dropped The lists are attached with the file. */
 
+/** Whether the files can be read together: sheets, with at most one declaration. */
+export const areOneConsignment = (files) => files.filter((each) => !isSheet(each)).length <= 1;
+
 /** @returns {Promise<Dropped>} */
 export async function sortDropped(files) {
   const [first, ...others] = files.toSorted((a, b) => Number(isSheet(a)) - Number(isSheet(b)));
-  if (others.every(isSheet)) return { file: first, lists: others, openedBy: [] };
+  if (areOneConsignment(files)) return { file: first, lists: others, openedBy: [] };
   const file = await certificateAmong(files);
   return { file, lists: [], openedBy: files.filter((each) => each !== file) };
 }

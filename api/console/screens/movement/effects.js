@@ -55,9 +55,14 @@ export const reusedSeals = (/** @type {Movement} */ before, /** @type {Movement}
     ({ id, state }) => state === "intact" && before.seals.some((each) => each.id === id && each.state !== "intact"),
   );
 
-/** One line for each change to the findings, the mass and the account of the goods, and for each reused seal. */
+/** The stops that the ledger has before the statement, and not after it. */
+export const endedStops = (/** @type {Movement} */ before, /** @type {Movement} */ after) =>
+  ["held", "late", "disputed"].filter((flag) => before.flags.includes(flag) && !after.flags.includes(flag));
+
+/** One line for each stop that ends, each change to the findings, the mass and the account of the goods, and for each reused seal. */
 export const effectsOf = (/** @type {Movement} */ before, /** @type {Movement} */ after) =>
   [
+    ...endedStops(before, after).map((flag) => t(`trial.ends.${flag}`)),
     ...changedFindings(before, after).map(findingChange),
     ...massChanges(before, after),
     ...reusedSeals(before, after).map(({ id }) => t("trial.seal_reused", { id })),

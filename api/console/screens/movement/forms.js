@@ -114,7 +114,7 @@ const reading = (first = {}, last = {}) => ({
 });
 
 /** One verdict must mean the same for every finding, so first and second answers are never mixed. */
-function answerable({ record, caller }) {
+export function answerable({ record, caller }) {
   const open = openFindings(record).filter(({ authority }) => authority === caller.authority);
   const awaiting = awaitingSecond(record, caller);
   return open.length ? open : awaiting.filter(({ verdict }) => verdict === awaiting[0].verdict);

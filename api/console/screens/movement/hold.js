@@ -16,13 +16,25 @@ const INSTRUCTIONS_POLL_MS = 2_000;
 
 const placeHold = (mrn, reason) => get(`v1/movements/${mrn}/hold`, { method: "PUT", json: { held: true, reason } });
 
-/** The statement may have to wait for the other side. If this fails, the gateway places the hold when it is accepted. */
+const Undelivered = ({ mrn }) => html`
+  <div id="undelivered"><${Notice} tone="danger" role="alert" title=${t("hold.undelivered")}>
+    ${t("hold.undelivered.advice")} <code>comity bridge stop ${mrn} lane.toml --reason …</code>
+  <//></div>
+`;
+
+/**
+ * The statement may have to wait for the other side. If this fails, the gateway places the hold when it is accepted,
+ * and the result is the warning to show until then.
+ */
 export async function holdAtOnce({ subject, payload }) {
   if (payload.code !== "customs_hold") return;
   const reason = [payload.reason_code, payload.note].filter(Boolean).join(": ");
-  await placeHold(subject, [...reason].slice(0, MAX_REASON_CHARS).join("")).catch((error) => {
+  try {
+    await placeHold(subject, [...reason].slice(0, MAX_REASON_CHARS).join(""));
+  } catch (error) {
     if (!(error instanceof GatewayError)) throw error;
-  });
+    return html`<${Undelivered} mrn=${subject} />`;
+  }
 }
 
 /** What the user signs to hold this truck, if the ledger would accept it. */
@@ -53,17 +65,18 @@ export function LiftButton({ view, ...props }) {
   const step = liftingStep(view);
   const address = step ? href("sign", step.kind, view.subject) : "";
   if (step && hasOnlyOneChoice(view)) return html`<${Button} ...${props} href=${address}>${step.label}<//>`;
-  const resuming = step && { label: step.label, open: () => navigate(address) };
+  const resuming = step && { mrn: view.subject, label: step.label, open: () => navigate(address) };
   return html`<${Button} ...${props} onClick=${() => askToLift({ movement: view.subject, resuming })}>${t("order.release")}<//>`;
 }
 
 export function HoldButton({ view }) {
   if (view.isPartial || (!view.hold && view.record.phase === "closed")) return null;
-  if (view.hold) return html`<${LiftButton} id="hold" view=${view} />`;
   const step = holdingStep(view);
   const ask = () => askWhyHeld((reason) => placeHold(view.subject, reason));
-  if (!step) return html`<${Button} id="hold" onClick=${ask}>${t("task.hold")}<//>`;
-  return html`<${Button} id="hold" href=${href("sign", step.kind, view.subject, "hold")}>${step.label}<//>`;
+  const placing = step ? { href: href("sign", step.kind, view.subject, "hold") } : { onClick: ask };
+  if (!view.hold) return html`<${Button} id="hold" ...${placing}>${t("task.hold")}<//>`;
+  const isOpen = view.record.phase !== "closed";
+  return html`<${LiftButton} id="hold" view=${view} />${isOpen && html`<${Button} id="further-hold" ...${placing}>${t("hold.further")}<//>`}`;
 }
 
 /** Which lanes have the hold. No event announces a lane's confirmation, so this asks again. */

@@ -1,9 +1,11 @@
 // The page of a movement: where the truck is, what both sides have seen, and what it carries.
 
-import { getCached, preload, recall, useSource } from "../../core/data.js";
+import { payloadOf } from "../../core/bytes.js";
+import { getCached, preload, recall, useData, useSource } from "../../core/data.js";
 import { dateTime, duration, mass, money } from "../../core/format.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
+import { readReason } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import { authorityName, postName } from "../../core/terms.js";
@@ -32,8 +34,8 @@ import { HoldDialog } from "../lanes/hold-dialog.js";
 import { adverseRecalls, RecallNotices, recallButton, recalledTitle } from "../recalls/parts.js";
 import { NOTE_FORMS } from "../records/notes.js";
 import { nextText } from "../records/parts.js";
-import { eventOf, preloadRecord, profiles, viewPath } from "../records/profiles.js";
-import { RecordPage } from "../records/record.js";
+import { actionHref, actionsOf, eventOf, offerName, preloadRecord, profiles, viewPath } from "../records/profiles.js";
+import { NoAction, RecordPage } from "../records/record.js";
 import {
   adverseText,
   capitalised,
@@ -43,9 +45,9 @@ import {
   placesText,
   whereabouts,
 } from "./describe.js";
-import { changedFindings, effectsOf, reusedSeals, voidedRulings } from "./effects.js";
+import { changedFindings, effectsOf, endedStops, reusedSeals, voidedRulings } from "./effects.js";
 import { Account, Amendments, Findings, Obstacles, Rulings, Sides } from "./evidence.js";
-import { disputeText, FORMS } from "./forms.js";
+import { answerable, disputeText, FORMS } from "./forms.js";
 import { HoldButton, HoldNotice, holdsKeptBy, holdTitle, LiftButton, useInstructions } from "./hold.js";
 import { isFinished, Papers } from "./papers.js";
 import { SHORT_FORMS } from "./tasks.js";
@@ -56,6 +58,7 @@ import { usePageVerdict, VerdictBadge, VerdictNotice } from "./verdict.js";
 // A declaration can be corrected while its truck is under way.
 const DECLARATIONS_MAX_AGE_MS = 1_000;
 const DECLARATIONS_REFRESH_MS = 3_000;
+const REFUSALS_REFRESH_MS = 15_000;
 const STAGES = ["planned", "started", "at_border", "handed_over", "arrived", "discharged"];
 const STAGE_OF = {
   loaded: "planned",
@@ -177,6 +180,8 @@ function Side({ view: { record, history } }) {
 function Badges({ view: { record, hold } }) {
   if (hold && record.state !== "held")
     return html`<${Badge}>${stateName("escort", record.state)}<//><${Badge} tone="danger">${t("lanes.held")}<//>`;
+  if (hasRefusedGoods(record))
+    return html`<${Badge}>${stateName("escort", record.state)}<//><${Badge} tone="danger">${t("refusal.refused")}<//>`;
   const { adverse, stopped_by } = record.summary;
   const isRepeat =
     adverse[0] && adverseText(adverse[0]).toLowerCase().endsWith(stateName("escort", record.state).toLowerCase());
@@ -189,6 +194,11 @@ function Badges({ view: { record, hold } }) {
 function Warning({ view: { record } }) {
   const verdict = usePageVerdict(record).data;
   return isFinished(record) && verdict?.needs_attention && html`<${VerdictBadge} verdict=${verdict} />`;
+}
+
+function Idle({ view: { record } }) {
+  const verdict = usePageVerdict(record).data;
+  return verdict?.in_order === "no" ? html`<p id="not-in-order">${t("verdicts.advice")}</p>` : html`<${NoAction} />`;
 }
 
 const Outcome = ({ view: { record } }) => isFinished(record) && html`<${Papers} record=${record} />`;
@@ -209,16 +219,29 @@ function stepsOfDevices({ record, tasks }) {
   return events.flat().includes("reach_border") ? [["offer"], ...events] : events;
 }
 
-/** Whether the user's side has the truck, and has refused its goods. The declarations come from the cache. */
-function hasRefusedGoods(record) {
-  const isHere = [record.custody.authority, session.value.caller?.authority].every(
-    (each) => each === record.destination,
-  );
-  return (
-    isHere &&
-    record.phase === "received" &&
-    recall(declarationsSource(record).key)?.some((each) => refusalsOf(each, record.mrn).length > 0)
-  );
+const mayBeRefused = ({ phase, custody, destination }) =>
+  phase === "received" && [custody.authority, session.value.caller?.authority].every((each) => each === destination);
+
+/** The refusals of a truck's goods, while the user's side has it. The declarations come from the cache. */
+const refusalsHere = (record) =>
+  (mayBeRefused(record) && recall(declarationsSource(record).key)?.flatMap((each) => refusalsOf(each, record.mrn))) ||
+  [];
+const hasRefusedGoods = (record) => refusalsHere(record).length > 0;
+
+// Only the statement of a refusal has its reason.
+const refusalPath = ([refusal]) => (refusal ? `v1/statements/${refusal.since.statement}` : null);
+
+function useRefusals({ record }) {
+  useSource(mayBeRefused(record) ? declarationsSource(record) : null, REFUSALS_REFRESH_MS);
+  useData(refusalPath(refusalsHere(record)));
+}
+
+function headline(view) {
+  const refusals = refusalsHere(view.record);
+  const signed = recall(refusalPath(refusals) ?? "")?.statement;
+  const why = signed && readReason(payloadOf(signed).reason_code ?? "").translated;
+  const refused = refusals.map(({ number }) => t("refusal.under", { number }));
+  return [movementHeadline(view), ...refused, why].filter(Boolean).join("; ");
 }
 
 /** The user's tasks, with one first that their side can finish alone. A new seal also answers the findings. */
@@ -275,10 +298,12 @@ outlooks.set("escort", (after, { before, once_agreed: agreed, statements = [] })
   // The ledger does not know this side's holds, so its state alone would say that the truck goes on.
   const kept = holdsKeptBy(recall(viewPath("escort", record.mrn))?.hold, eventOf(statements.at(-1)?.kind ?? ""));
   const staysHeld = kept?.length > 0 && record.phase !== "closed";
+  const endsHold = isRuling && endedStops(earlier, last).includes("held");
   return {
     title: isStopped ? t(`trial.${record.state}`) : staysHeld ? t("trial.stays_held") : undefined,
     isTrouble:
       staysHeld ||
+      endsHold ||
       isConfirming ||
       [openFindings(record), voided, last.breaches, reusedSeals(earlier, last)].flat().length > 0,
     lines: [
@@ -288,6 +313,7 @@ outlooks.set("escort", (after, { before, once_agreed: agreed, statements = [] })
       ...(agreed
         ? [t("trial.once_agreed", { state: stateName("escort", agreed.state) }), ...effectsOf(record, agreed)]
         : []),
+      endsHold && (staysHeld ? t("trial.own_hold_stays") : t("trial.holds_stay")),
       last.breaches.length > 0 && pair(t("timeline.breaches"), last.breaches.map(breachText).join("; ")),
       isRuling && isConfirming && t("trial.if_misread", { verdict: t("value.misread") }),
       nextText(after.tasks),
@@ -319,6 +345,7 @@ profiles.set("escort", {
   Badges,
   Warning,
   Outcome,
+  Idle,
   Body,
   About,
   party: ({ vehicle }) => [t("movement.vehicle"), vehicleName(vehicle)],
@@ -330,11 +357,16 @@ profiles.set("escort", {
       ...documentAlerts(view.tasks).map(({ about }) => acknowledgeButton(about)),
       ...adverseRecalls(view.tasks).map(recallButton),
       view.hold?.holds && html`<${LiftButton} small data-lift-in-queue view=${view} />`,
-    ].slice(0, 1),
-  headline: movementHeadline,
+      // These are offered and not suggested, such as a ruling, or sending refused goods back.
+      ...actionsOf(view).due.map(
+        (offer) =>
+          html`<${Button} small data-action=${offer.kind} href=${actionHref(offer.kind, view.subject)}>${offerName(offer)}<//>`,
+      ),
+    ].find(Boolean),
+  headline,
   turn: (view) => holdTitle(view) ?? recalledTitle(view),
   useInstructions,
-  useRelated: ({ record }) => useSource(declarationsSource(record)),
+  useRelated: useRefusals,
   suggested,
   purposes: {
     "purpose.report": ["read", "incident", "note", "reach_border", "control", "seen", "discrepancy"],
@@ -378,6 +410,7 @@ profiles.set("escort", {
   },
   // A decision cannot be undone once something has followed it, and only trucks report positions.
   offers: ({ record, answer_first }, { kind }) => {
+    if (kind === "escort.answer") return answerable({ record, caller: session.value.caller }).length > 0;
     if (kind === "escort.resume") return !answer_first?.length;
     return kind === "escort.undo" ? Boolean(record.can_be_undone) : kind !== "escort.position";
   },

@@ -134,7 +134,7 @@ function ListCheck(context) {
 
 /** A proposal stops no truck, or one side could close the other's gates. The form's draft outlasts the detour. */
 function HoldOffer({ view, record }) {
-  const hold = shortFormLinks(view).find(({ name }) => name === "hold");
+  const hold = !record.flags.includes("held") && shortFormLinks(view).find(({ name }) => name === "hold");
   const button = hold && html`<div><${Button} small data-task="hold" href=${hold.href}>${hold.label}<//></div>`;
   const isMoving = !record.summary.stopped_by && record.phase !== "closed";
   return (hold || isMoving) && html`<${Notice} tone="neutral">${t("ruling.stops_nothing")}${button}<//>`;

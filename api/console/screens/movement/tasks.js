@@ -58,7 +58,7 @@ const FoundGoods = ({ form, schema }) =>
 export const SHORT_FORMS = {
   hold: {
     event: "incident",
-    applies: ({ properties }, { flags }) => properties.code.enum.includes("customs_hold") && !flags.includes("held"),
+    applies: ({ properties }) => properties.code.enum.includes("customs_hold"),
     fixed: () => ({ code: "customs_hold" }),
     onSign: holdAtOnce,
     needsReason: () => true,

@@ -104,6 +104,7 @@ function Subject({ item }) {
 
 function RowActions({ item }) {
   const isSigned = useIsSigned(item.subject);
+  profileOf(item.contract).useRelated?.(item);
   if (isSigned) return html`<${Badge} tone="info">${t("queue.signed")}<//>`;
   const { QueueAction, OtherTask } = profileOf(item.contract);
   if (QueueAction) return html`<${QueueAction} small variant="" view=${item} />`;
@@ -113,6 +114,16 @@ function RowActions({ item }) {
   const button = (offer) =>
     html`<${Button} small data-action=${offer.kind} href=${actionHref(offer.kind, item.subject)}>${offerName(offer)}<//>`;
   return html`<div class="queue-actions">${offers.map(button)}${!main && OtherTask && html`<${OtherTask} view=${item} />`}</div>`;
+}
+
+const headline = (item) =>
+  [item.set_aside_in && t("set_aside.record"), ...taskWarnings(item), profileOf(item.contract).headline?.(item)]
+    .filter(Boolean)
+    .join(" ");
+
+function What({ item }) {
+  profileOf(item.contract).useRelated?.(item);
+  return html`<div class="queue-what">${headline(item)}<div class="actions"><${StateBadges} view=${item} /></div></div>`;
 }
 
 function Items({ items, counts, contract }) {
@@ -128,10 +139,6 @@ function Items({ items, counts, contract }) {
   }).data;
   const { rows, isGone, handlers } = useStillRows([...(whole ?? []), ...watched], ({ key }) => key);
   const isCut = !whole && total > rows.length && rows.length > 0;
-  const headline = (item) =>
-    [item.set_aside_in && t("set_aside.record"), ...taskWarnings(item), profileOf(item.contract).headline?.(item)]
-      .filter(Boolean)
-      .join(" ");
   const columns = [
     {
       title: t("review.subject"),
@@ -141,8 +148,7 @@ function Items({ items, counts, contract }) {
     {
       title: t("queue.what"),
       value: (item) => [stateName(item.contract, item.summary.state), headline(item)].filter(Boolean).join(". "),
-      cell: (item) =>
-        html`<div class="queue-what">${headline(item)}<div class="actions"><${StateBadges} view=${item} /></div></div>`,
+      cell: (item) => html`<${What} item=${item} />`,
     },
     items.some(({ record }) => record.exit_post) && {
       title: t("nav.post"),
@@ -206,7 +212,11 @@ function useWatched(items, caller) {
   return { soon, theirs };
 }
 
-function Queue({ data: { items, counts, gates: alerts, gatesError, erasures, citations }, contract, caller }) {
+function Queue({
+  data: { items, counts, gates: alerts, gatesError, erasures, keyRequests, citations },
+  contract,
+  caller,
+}) {
   const gates = alerts.filter((alert) => !isAlarm(alert));
   const { soon, theirs } = useWatched(items, caller);
   const tab = (name, count) => ({
@@ -230,8 +240,13 @@ function Queue({ data: { items, counts, gates: alerts, gatesError, erasures, cit
       <span class="small muted">${authorityName(by.split("/")[0])} · ${age(time_ms)}</span>
     <//>
   `;
+  const keyRequest = ({ participant, description }) => html`
+    <${Line} tone="warning" icon="key-round" title=${html`<a class="record-link" href=${href("keys")}>${participant}</a>`}>
+      <span class="small muted">${description}</span>
+    <//>
+  `;
   const secondAnswers = items.flatMap(({ record }) => awaitingSecond(record, caller)).length;
-  const hasSide = gatesError || [gates, soon, theirs, erasures].some(({ length }) => length > 0);
+  const hasSide = gatesError || [gates, soon, theirs, erasures, keyRequests].some(({ length }) => length > 0);
   return html`
     <${Alarms} gates=${alerts.filter(isAlarm)} />
     <${CitationQueue} citations=${citations} />
@@ -241,6 +256,7 @@ function Queue({ data: { items, counts, gates: alerts, gatesError, erasures, cit
       ${(gatesError || gates.length > 0) && html`<div class="queue-alerts">${gatesError ? html`<${ErrorNotice} error=${gatesError} />` : html`<${Gates} gates=${gates} />`}</div>`}
       <${Items} key=${contract} items=${items} counts=${counts} contract=${contract} />
       <div class="queue-watch stack">
+        <${Lines} id="key-requests" title=${t("keys.asked")} lines=${keyRequests.map(keyRequest)} />
         <${Lines} id="deadlines" title=${t("decide.deadlines")} lines=${soon} />
         <${Lines} id="theirs" title=${t("queue.theirs")} lines=${theirs} />
         <${Lines} id="erasures" title=${t("erasure.waits")} lines=${erasures.map(erasure)} />

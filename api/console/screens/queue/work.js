@@ -31,6 +31,7 @@ const MAX_PRELOADED = 60;
  * @property {Record<string, number>} counts by contract; there may be more than `items` has
  * @property {any[]} gates
  * @property {any[]} erasures
+ * @property {any[]} keyRequests
  * @property {any} citations
  * @property {number} notesDue of lifted holds
  * @property {GatewayError | null} gatesError
@@ -72,13 +73,14 @@ async function fetchWork(caller) {
     if (post && error.status === 400) choosePost("");
     throw error;
   };
-  const [{ work: counts }, { gates }, { erasures }, citations, holds] = await Promise.all([
+  const [{ work: counts }, { gates }, { erasures }, citations, holds, keys] = await Promise.all([
     get(query("v1/counts", { post })).catch(forgetPost),
     caller.isOfficer ? get(query("v1/gates", { post })).catch(noGates) : { gates: [] },
     mayErase(caller) ? getCached("v1/erasures?open=true", 5_000).catch(() => ({ erasures: [] })) : { erasures: [] },
     fetchCitations(caller),
     // The queue's own list of holds shows a failure.
     caller.isOfficer ? getCached(HOLDS_PATH, 5_000).catch(() => null) : null,
+    caller.isRegistrar ? getCached("v1/enrolments", 5_000).catch(() => null) : null,
   ]);
   const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);
   const limit = MAX_ITEMS_PER_CONTRACT;
@@ -95,12 +97,23 @@ async function fetchWork(caller) {
     .sort(
       (one, other) => alarmRank(one) - alarmRank(other) || rank(one) - rank(other) || one.since_ms - other.since_ms,
     );
-  return { items, counts, gates, erasures, citations, gatesError, notesDue: holds?.unrecorded.length ?? 0 };
+  const keyRequests = keys?.asked ?? [];
+  return {
+    items,
+    counts,
+    gates,
+    erasures,
+    keyRequests,
+    citations,
+    gatesError,
+    notesDue: holds?.unrecorded.length ?? 0,
+  };
 }
 
 /** Everything that calls for the user, each under a key that changes when it calls anew. */
-function alertsOf({ items, gates, erasures, citations }) {
+function alertsOf({ items, gates, erasures, keyRequests, citations }) {
   return [
+    ...keyRequests.map(({ thumbprint }) => ({ key: thumbprint, title: t("keys.asked"), href: href("keys") })),
     ...citationAlerts(citations),
     ...gates.map((gate) => ({
       key: [gate.terminal, gate.lane, gate.device, gate.why, gate.since_ms].join(),
@@ -165,7 +178,7 @@ class Watcher {
     this.#known = new Set(alerts.map(({ key }) => key));
     const total = Object.values(data.counts).reduce(
       (sum, count) => sum + count,
-      data.gates.length + data.erasures.length + data.citations.count + data.notesDue,
+      data.gates.length + data.erasures.length + data.keyRequests.length + data.citations.count + data.notesDue,
     );
     const first = fresh.find((alert) => alert.isUrgent) ?? fresh[0];
     if (first) raiseAlert(first);

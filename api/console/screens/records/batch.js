@@ -3,7 +3,7 @@
 import { concat } from "../../core/bytes.js";
 import { GatewayError, get } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { sign } from "../../core/outbox.js";
+import { addSent, sign } from "../../core/outbox.js";
 import { errorText } from "../../core/terms.js";
 import { DropZone, failureText, html, useAction } from "../../ui/index.js";
 import { useRef } from "../../vendor/hooks.js";
@@ -50,6 +50,11 @@ export async function signAll(rows, statementOf, report) {
   for (let first = 0; first < rows.length; first += SEQUENCE_STATEMENTS) {
     const outcomes = await sendSequence(statements.slice(first, first + SEQUENCE_STATEMENTS).map(({ raw }) => raw));
     for (const [at, outcome] of outcomes.entries()) results.set(rows[first + at], outcome);
+    const sent = outcomes.map(({ status: state }, at) => {
+      const { kind, subject } = statementOf(rows[first + at]);
+      return { ...statements[first + at], kind, subject, state };
+    });
+    await addSent(sent.filter(({ state }) => state === "final" || state === "recorded"));
     report(new Map(results));
   }
 }

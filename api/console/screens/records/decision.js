@@ -18,8 +18,6 @@ import { buildPayload, SchemaField, SchemaFields } from "./schema-fields.js";
 const SEEN = "#seen";
 // The key under which it keeps the version and amendment that were on screen when the form opened.
 const NAMED = "#named";
-// The key under which it keeps the age of the record that its author was warned about.
-const WARNED = "#warned";
 // The key under which it keeps the last step to sign, if a decision has several.
 const UNTIL = "#until";
 // Members that do not affect a decision: automatic reports, and other trucks' write-offs.
@@ -89,11 +87,14 @@ function visibleValues(form) {
   return Object.fromEntries(Object.entries(form.values).filter(([name]) => shown.has(name)));
 }
 
+/** The open forms whose users were told. A slow refresh may arrive meanwhile, and must not warn them again. */
+const warnedForms = new WeakSet();
+
 /** A gateway that is only slow shows no banner at first, so say once how old the record on screen is. */
 function warnIfOld(form, view) {
   const loaded_ms = loadedAt(viewPath(view.contract, view.subject));
-  if (Date.now() - loaded_ms <= STALE_AFTER_MS || form.values[WARNED] === loaded_ms) return;
-  form.fill(WARNED, loaded_ms);
+  if (Date.now() - loaded_ms <= STALE_AFTER_MS || warnedForms.has(form)) return;
+  warnedForms.add(form);
   throw new FormError(t("sign.unconfirmed", { time: dateTime(loaded_ms) }));
 }
 

@@ -79,7 +79,7 @@ export function PostField({ pattern, ...props }) {
 
 /** A terminal's place, which is typed, because that of a yard is none of the corridor's posts. */
 export function PlaceField(props) {
-  const example = `${ownCountry()}/ELEVATOR-7@46700000,82700000`;
+  const example = `${ownCountry()}/ELEVATOR-7@46.7012,82.7034`;
   return html`<${TextField} ...${props} pattern=${PLACE_PATTERN} hint=${t("terminal.place.hint", { example })} />`;
 }
 

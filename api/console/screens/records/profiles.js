@@ -27,7 +27,7 @@ import { actionName } from "../../core/terms.js";
  *   the payload, if the answers decide which events the job needs
  * @property {"typing" | "review"} [opensAt] for routine steps: in the first empty field, or at the review if nothing
  *   has to be entered
- * @property {(statement: any) => Promise<void>} [onSign] what takes effect at once, before the ledger answers
+ * @property {(statement: any) => Promise<any>} [onSign] what takes effect at once; returns a warning if it has not
  * @property {boolean} [danger]
  *
  * @typedef {FormDesign & { event: string, precededBy?: string, applies: (schema: any, record: any) => unknown }} ShortForm A task with a name
@@ -45,12 +45,13 @@ import { actionName } from "../../core/terms.js";
  * @property {(props: any) => any} [About] shown in the review of a decision: what it is about
  * @property {(props: any) => any} [Side] shown below the decision
  * @property {(props: any) => any} [Advice] shown above the buttons of the next step
+ * @property {(props: any) => any} [Idle] shown if the user can sign nothing
  * @property {(props: any) => any} [QueueAction] the button in the work queue, if it is not the first due action
  * @property {(props: any) => any} [Actions] links beside the title
  * @property {(item: any) => string} [headline] what happened, in one line and never in a participant's own words
  * @property {(view: any) => string | undefined} [turn] whom the record waits for, if its tasks do not say it
  * @property {(view: any, caller: any) => string[]} [useInstructions] live lines above the headline
- * @property {(view: any) => unknown} [useRelated] watches the other records that `suggested` reads from the cache
+ * @property {(view: any) => unknown} [useRelated] watches the other records that `suggested` and `headline` read from the cache
  * @property {(view: any, offer: any) => boolean} [offers] whether to show a possible action
  * @property {(view: any, offer: any) => boolean} [keeps] whether a special case is still needed beside its general form
  * @property {(view: any, awaited: string[][]) => string[][]} [suggested] the events of each task, if not as it names them

@@ -78,6 +78,8 @@ function OtherActions({ view: { contract, subject }, offers, shortForms }) {
   return html`<${Menu} label=${t("actions.other")}>${tasks}${["", ...purposes.map(([purpose]) => purpose)].map(group)}<//>`;
 }
 
+export const NoAction = () => html`<p class="muted">${t("record.no_action")}</p>`;
+
 function NextStep({ view, caller }) {
   const isSigned = useIsSigned(view.subject);
   const shortForms = caller.isOfficer ? shortFormLinks(view) : [];
@@ -94,7 +96,7 @@ function NextStep({ view, caller }) {
       : main && t("record.possible_after", { do: offerName(main) });
     return why && html`<${Notice} tone="neutral">${pair(actionName(kind), why)}<//>`;
   };
-  const { headline: describe, Advice, turn, useInstructions } = profileOf(view.contract);
+  const { headline: describe, Advice, Idle = NoAction, turn, useInstructions } = profileOf(view.contract);
   const instructions = useInstructions?.(view, caller) ?? [];
   const headline = describe?.(view);
   const deciders = (view.obstacles ?? []).map(({ recognition_by: by }) => ({ by })).filter(({ by }) => by);
@@ -112,7 +114,7 @@ function NextStep({ view, caller }) {
         ${buttons.length > 0 && html`<div class="decisions">${buttons.map(link)}</div>`}
         ${blocked.map(refusal)}
         ${folded.length + shortForms.length > 0 && html`<${OtherActions} view=${view} offers=${folded} shortForms=${shortForms} />`}
-        ${!headline && !instructions.length && !due.length && !blocked.length && !others.length && html`<p class="muted">${t("record.no_action")}</p>`}
+        ${!headline && !instructions.length && !due.length && !blocked.length && !others.length && html`<${Idle} view=${view} />`}
       </div>
     <//>
   `;

@@ -56,7 +56,10 @@ function NewParticipant({ request, onClose }) {
   // The name stays on record, so that of a person is not proposed.
   const isFirm = roles.every((role) => FIRMS.includes(role));
   const isTerminal = roles.includes("terminal");
-  const form = useForm({ days: DEFAULT_DAYS, description: (isFirm && request.description) || undefined });
+  const form = useForm(
+    { days: DEFAULT_DAYS, description: (isFirm && request.description) || undefined },
+    `registry.enrol/${participant}/${request.thumbprint}`,
+  );
   const build = (values) => ({
     kind: "registry.enrol",
     subject: participant,
@@ -144,7 +147,8 @@ export function EnrolmentRequests() {
     {
       title: t("keys.who"),
       value: (row) => row.participant,
-      cell: (row) => html`<strong>${row.participant}</strong><span class="subline">${row.description}</span>`,
+      cell: (row) => html`<strong>${row.participant}</strong><span class="subline">${row.description}</span>
+        ${row.declined_before && html`<span class="subline text-danger">${t("keys.declined_before")}</span>`}`,
     },
     { title: t("keys.roles"), value: (row) => (row.enrolled ? t("keys.another") : rolesOf(row)) },
     {

@@ -81,13 +81,15 @@ function AddKey({ row: { id, kid, payload, privileged } }) {
   `;
 }
 
-function OneKey({ onRows }) {
-  const form = useForm({ role: "truck" });
+function OneKey({ form, onRows }) {
   const read = async ({ id, role, file, ...others }) => {
     const bytes = new Uint8Array(await file.slice(0, MAX_KEY_FILE_BYTES).arrayBuffer());
     const text = new TextDecoder().decode(bytes);
     // In UTF-16, zero bytes stand between the letters.
-    if (text.replaceAll("\0", "").includes("PRIVATE")) throw new FormError(t("enrol.private"), "file");
+    if (text.replaceAll("\0", "").includes("PRIVATE")) {
+      form.set("file", undefined); // which also takes it out of the draft
+      throw new FormError(t("enrol.private"), "file");
+    }
     // A .pub file is binary; any other form of a key is text.
     const key = /^[\s!-~]+$/.test(text) ? text.replace(/-----[A-Z ]+-----|\s/g, "") : hex(bytes);
     const terminal = role === "terminal" ? terminalPayload(/** @type {any} */ (others)) : undefined;
@@ -119,7 +121,7 @@ function OneKey({ onRows }) {
 
 const exampleId = () => `${ownCountry().toLowerCase()}/truck/t-201`;
 
-function Start({ onRows }) {
+function Start({ form, onRows }) {
   const headings = ["id", "key", "roles", "description", "valid_until", "steps", "post"].map((name) =>
     t(`enrol.heading.${name}`),
   );
@@ -136,7 +138,7 @@ function Start({ onRows }) {
           <${Facts} items=${[[id, t("form.example", { text: exampleId() })], [key, t("enrol.key.column")], [optional.join(", "), t("enrol.optional_columns")]]} />
         <//>
       <//>
-      <${Card} title=${t("enrol.one")}><${OneKey} onRows=${onRows} /><//>
+      <${Card} title=${t("enrol.one")}><${OneKey} form=${form} onRows=${onRows} /><//>
     </div>
   `;
 }
@@ -215,7 +217,7 @@ function Privileged({ rows, confirmed, onChange }) {
   `;
 }
 
-function Batch({ rows: listed, onBack }) {
+function Batch({ rows: listed, onSigned, onBack }) {
   const [confirmed, setConfirmed] = useState(/** @type {number[]} */ ([]));
   const privileged = listed.filter((each) => each.privileged && each.status === "new");
   const rows = listed.map((each) =>
@@ -228,6 +230,7 @@ function Batch({ rows: listed, onBack }) {
   const sign = async () => {
     if (hasTerminal) await requireStepsIfDue();
     await signAll(fresh, enrolmentOf, setSigned);
+    await onSigned();
   };
   if (isReviewed && !signed) {
     const byRole = [...Map.groupBy(fresh, ({ payload }) => rolesOf(payload))].map(([role, group]) => [
@@ -258,10 +261,14 @@ function Batch({ rows: listed, onBack }) {
 }
 
 export function Enrol() {
-  const [rows, setRows] = useState(null);
+  const form = useForm({ role: "truck" }, "registry.enrol/form");
+  const { rows, role } = form.values;
+  const content = rows
+    ? html`<${Batch} rows=${rows} onSigned=${() => form.discard()} onBack=${() => form.replace({ role })} />`
+    : html`<${Start} form=${form} onRows=${(read) => form.set("rows", read)} />`;
   return html`
     <${Page} title=${t("enrol.title")} subtitle=${t("enrol.about")} back=${{ href: href("keys"), label: t("keys.title") }}>
-      ${rows ? html`<${Batch} rows=${rows} onBack=${() => setRows(null)} />` : html`<${Start} onRows=${setRows} />`}
+      ${form.isReady && content}
     <//>
   `;
 }

@@ -2,7 +2,8 @@
 //
 // ## Registrar
 //
-// **Participants and keys** has the requests for a key. Decline any that you do not expect. The name that you give a
+// **Participants and keys** has the requests for a key. The work queue counts them too. Decline any that you do not
+// expect: its sender is told, and is marked if they ask again. The name that you give a
 // participant stays on record for ever, so give an officer the name of the position. A new key of an enrolled
 // participant gets all its roles, so say which old key it replaces.
 //

@@ -25,4 +25,4 @@ export function keyState({ state, valid_until_ms }) {
   return state === "active" && left_ms < EXPIRING_MS ? "expiring" : state;
 }
 
-export const KeyStatus = ({ state }) => html`<${Badge} tone=${TONES[state]}>${word("key", state)}<//>`;
+export const KeyStatus = ({ state }) => html`<${Badge} tone=${TONES[state] ?? "neutral"}>${word("key", state)}<//>`;

@@ -74,7 +74,10 @@ export function participantOutlook({ record }, result) {
 
 function KeyAction({ record: { id, document_kinds: present }, event, kid, onClose }) {
   const isAboutKinds = event === "assign_kinds";
-  const form = useForm(isAboutKinds ? { document_kinds: present } : {});
+  const form = useForm(
+    isAboutKinds ? { document_kinds: present } : {},
+    isAboutKinds ? "" : `registry.${event}/${id}/${kid ?? "all"}`,
+  );
   const kind = `registry.${event}`;
   const build = ({ reason, document_kinds }) => ({
     kind,
@@ -94,8 +97,11 @@ function KeyAction({ record: { id, document_kinds: present }, event, kid, onClos
 
 function KeyTable({ keys, history, may, onAction }) {
   const reasonOf = (key) => history.find(({ id }) => id === key.statement)?.payload.reason;
+  // A replacement only ends the old key's validity.
+  const isReplaced = (key) =>
+    keyState(key) === "expired" && history.some(({ payload }) => payload.replaces === key.kid);
   const status = (key) =>
-    html`<${KeyStatus} state=${keyState(key)} />${reasonOf(key) && html`<span class="subline">${reasonText(reasonOf(key))}</span>`}`;
+    html`<${KeyStatus} state=${isReplaced(key) ? "replaced" : keyState(key)} />${reasonOf(key) && html`<span class="subline">${reasonText(reasonOf(key))}</span>`}`;
   const actions = (key) =>
     KEY_ACTIONS[keyState(key)]
       .filter(may)

@@ -168,7 +168,7 @@ export function Proposals({ params: [tab = "open"], caller }) {
 
 /** `proposal` is the text as it was when the dialog opened: the statement names exactly that. */
 function Decision({ event, proposal, onClose }) {
-  const form = useForm();
+  const form = useForm({}, `governance.${event}/${proposal.id}/${proposal.proposal}`);
   const [id, setId] = useState("");
   const statement = (payload) => ({
     kind: `governance.${event}`,

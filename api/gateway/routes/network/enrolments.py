@@ -45,6 +45,7 @@ class EnrolmentRequest(BaseModel):
     key: Annotated[str, Field(max_length=8192, pattern=r"^(?:[0-9a-f]{2})+$")]
     roles: Annotated[list[str], Field(min_length=1, max_length=len(ROLES))]
     description: Annotated[str | None, Field(max_length=500)] = None
+    repeat: bool = Field(False, description="It only keeps an earlier request alive, unless that was `declined`.")
 
 
 _REQUEST = {
@@ -73,7 +74,7 @@ _LISTED = {**_REQUEST, "thumbprint": _THUMBPRINT, "since_ms": 1_795_312_800_123,
         }
     },
     responses={
-        200: example({"thumbprint": _THUMBPRINT}),
+        200: example({"thumbprint": _THUMBPRINT, "declined": False}),
         **problems("bad_request", "bad_identifier", "too_large", "body_too_slow", "overloaded", "storage_unavailable"),
     },
 )
@@ -95,8 +96,9 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
         raise Problem("bad_request", f"roles: expected some of {', '.join(ROLES)}")
     address = request.client.host if request.client else ""
     roles = tuple(dict.fromkeys(requested.roles))
-    await in_storage_thread(gateway.asking.ask, requested.participant, key, roles, requested.description, address)
-    return json_response({"thumbprint": key.kid.hex()}, 200, NO_STORE)
+    store = gateway.asking.repeat if requested.repeat else gateway.asking.ask
+    is_waiting = await in_storage_thread(store, requested.participant, key, roles, requested.description, address)
+    return json_response({"thumbprint": key.kid.hex(), "declined": is_waiting is False}, 200, NO_STORE)
 
 
 @router.get(
@@ -115,6 +117,7 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
 )
 async def list_enrolment_requests(gateway: GatewayDep, caller: OwnRegistrar) -> Response:
     waiting = await in_storage_thread(gateway.asking.waiting)
+    declined = await in_storage_thread(gateway.asking.declined) if waiting else set()
     raws = await gateway.pool.records([f"registry/{each.participant}" for each in waiting])
     enrolled = gateway.unreadable.map(raws, lambda raw: read_record("registry", raw)[1])
     requested: list[dict[str, Any]] = []
@@ -134,6 +137,7 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: OwnRegistrar) -> 
                 "since_ms": int(each.since_s * 1000),
                 "enrolled": f"registry/{each.participant}" in raws,
                 "privileged": not PRIVILEGED_ROLES.isdisjoint(participant.roles if participant else each.roles),
+                "declined_before": each.key.kid.hex() in declined,
             }
         )
     return json_response({"asked": requested}, 200, NO_STORE)
@@ -143,7 +147,10 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: OwnRegistrar) -> 
     "/v1/enrolments/{thumbprint}",
     operation_id="declineEnrolmentRequest",
     summary="Decline an enrolment request",
-    description="For registrars of this gateway's authority. Nothing is recorded, and the sender may ask again.",
+    description=(
+        "For registrars of this gateway's authority. Nothing is recorded on the ledger. A `repeat` of the request is "
+        "then answered as `declined`. The sender may ask anew, and is listed as `declined_before`."
+    ),
     response_model=DeclinedRequest,
     responses=problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
 )
@@ -152,7 +159,7 @@ async def decline_enrolment_request(
         str, Path(pattern="^[0-9a-f]{64}$", description="The key's thumbprint.", examples=[_THUMBPRINT])
     ],
     gateway: GatewayDep,
-    _caller: OwnRegistrar,
+    caller: OwnRegistrar,
 ) -> Response:
-    await in_storage_thread(gateway.asking.settle, bytes.fromhex(thumbprint))
+    await in_storage_thread(gateway.asking.decline, bytes.fromhex(thumbprint), caller.id)
     return json_response({"declined": thumbprint}, headers=NO_STORE)

@@ -49,6 +49,8 @@ from comity._ledger.tlog.policy import parse_policy
 MAX_BUNDLED_CERTIFICATES = 1_000
 # Trips are listed by the time of their planning, so the other filters must read them all.
 MAX_SCANNED_TRIPS = 100_000
+# Their MRNs must fit in an address of 8 KiB, which is all that many proxies take.
+MAX_CHOSEN_TRIPS = 300
 # Each takes about a second to print.
 MAX_BUNDLED_PDFS = 200
 # A browser holds a download in memory until it is complete.
@@ -135,12 +137,20 @@ async def get_certificates(
     language: Annotated[Language, Query(description="Language of the index and the PDFs.")] = "en",
     second: Annotated[Language | None, Query(description="A second language of the PDFs.")] = None,
     annex: Annex = True,
+    mrn: Annotated[
+        str,
+        Query(
+            pattern=f"^([0-9A-Z]{{18}}(,[0-9A-Z]{{18}}){{0,{MAX_CHOSEN_TRIPS - 1}}})?$",
+            description=f"Only these trips of the period: up to {MAX_CHOSEN_TRIPS} MRNs, separated by commas.",
+        ),
+    ] = "",
 ) -> Response:
     if pdf and gateway.config.policy is None:
         raise Problem("not_printed")
     limit = MAX_BUNDLED_PDFS if pdf else MAX_BUNDLED_CERTIFICATES
     trips: list[BundledTrip] = []
     unreadable: list[str] = []
+    chosen = {movement_key(each) for each in mrn.split(",") if each}
 
     def selected(listed: wire.ListedRecord) -> list[BundledTrip]:
         is_wanted = board_row(listed).passes(post) and wanted.admits(listed)
@@ -153,10 +163,10 @@ async def get_certificates(
     scanned = 0
     async for _, listed in scan_trips(gateway, caller, wanted):
         scanned += 1
-        if scanned > MAX_SCANNED_TRIPS and (wanted.carrier or wanted.ended):
+        if scanned > MAX_SCANNED_TRIPS and (wanted.carrier or wanted.ended or chosen):
             advice = "add `from`, with a day before the earliest of your trips was planned"
             raise Problem("too_many", f"expected at most {MAX_SCANNED_TRIPS} trips to choose from: {advice}")
-        if listed is None:
+        if listed is None or (chosen and listed.key not in chosen):
             continue
         if read := gateway.unreadable.map({listed.key: listed}, selected):
             trips += read[listed.key]

@@ -44,11 +44,15 @@ from comity._api.gateway.routes.paging import Limit, list_response, page_size, p
 from comity._api.gateway.routes.records.blocked_steps import add_obstacles
 from comity._api.gateway.routes.records.contracts import MAX_CONTRACT_CHARS
 from comity._api.gateway.routes.records.own_work import rows_needing
+from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, FlowDep, PostDep
 from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
+from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import load_movement
+from comity._contracts.escort_views.objections import review_objections
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.listing import Task
@@ -56,6 +60,7 @@ from comity._contracts.kernel.machine import OFFICER, Contract
 from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.recall_notes import recalls_in
+from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.allowed_actions import AllowedAction, allowed_actions, schema_name
 from comity._contracts.queries.figures.posts import concerns_post
 from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, trade_share
@@ -72,6 +77,7 @@ from comity._contracts.queries.lists import (
 )
 from comity._contracts.queries.trade import MAX_MONTHS, MONTH, months_between
 from comity._contracts.queries.work import LISTINGS
+from comity._contracts.verdict.objections import handover_ms
 from comity._ledger.cbor import decode
 
 Status = Literal[
@@ -326,6 +332,8 @@ async def _queue_rows(
                 # The task arose with the last truck, which leaves no time in the declaration's own record.
                 query = partial(last_movement_ms, gateway, row["subject"])
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
+            if [each["events"][0] for each in row["tasks"] if each["mine"]] == ["free_trucks"]:
+                row["since_ms"] = await evaluate(gateway, partial(_doubted_since_ms, record))
             if row["contract"] == "registry" and (recalls := recalls_in(notes_of(record.notes), record.id)):
                 row["since_ms"] = recalls[-1].recorded_ms
             if {each["code"] for each in row["tasks"] if each["mine"]} == {"recall_adverse"}:
@@ -336,6 +344,16 @@ async def _queue_rows(
 
     described = await gateway.unreadable.map_batch(found_by_key(found), rows_of)
     return [described.get(each[0]) or bare_row(each) for each in found]
+
+
+def _doubted_since_ms(export: Declaration, working: WorkingSet, _: object) -> int:
+    """Return since when a truck of an export has been in doubt: both its handover and an objection were needed."""
+    review = review_objections(export, working)
+    waiting = filter(None, (load_movement(working, mrn) for mrn in review.waiting[:1]))
+    objected = filter(None, (load_movement(working, each.mrn) for each in review.open if each.mrn))
+    refusals_ms = [each.since_ms for each in export.all_imports if each.state == "cancelled"]
+    objected_ms = max(refusals_ms or [each.since_ms for each in objected], default=0)
+    return max([objected_ms, *(handover_ms(truck) or 0 for truck in waiting)])
 
 
 def _continued(page: ListedRecords, further: Sequence[Found], after: str, limit: int) -> ListedRecords:

@@ -1,0 +1,66 @@
+"""A carrier learns of a changed verdict at once, and downloads the certificates that its filter shows."""
+
+import io
+import re
+import zipfile
+from unittest.mock import AsyncMock
+
+from playwright.sync_api import expect
+
+from comity._api.gateway.routes.proofs import bundles
+from comity._api.protocol.problems import Problem
+from tests.support.browser.console import downloaded
+from tests.support.harnesses.memory_post import CN, DAY, STEPPE
+from tests.support.lots.lot import number
+from tests.support.lots.mishaps import HEALTH
+
+NOTE_ALERTS = """() => {
+  globalThis.alerts = [];
+  globalThis.Notification = class {
+    static permission = "granted";
+    constructor(title) { alerts.push(title); }
+  };
+}"""
+
+
+def refuse(console, ucr, mrn):
+    post, declared = console.post, {"number": number(next(console.post.numbers))}
+    post.do("declaration.declare_import", CN, ucr, declared)
+    post.do("declaration.assign_import", CN, ucr, {**declared, "movements": [mrn]})
+    post.do("declaration.cancel_import", CN, ucr, {**declared, **HEALTH})
+    console.finalise()
+
+
+def ended_trip(console):
+    ucr = console.declare_for(STEPPE)
+    return ucr, console.post.trip(ucr, "discharged")
+
+
+def test_an_old_trip_whose_verdict_changes_comes_first_with_an_alert_and_a_count(console, computers):
+    old = ended_trip(console)
+    console.post.wait(40 * DAY)
+    refuse(console, *ended_trip(console))
+    page = console.enter(computers, STEPPE, "trucks")
+    expect(page).to_have_title(re.compile(r"^\(1\)"))
+    page.evaluate(NOTE_ALERTS)
+
+    refuse(console, *old)
+
+    expect(page.locator("#ended-in-trouble tbody tr").first).to_contain_text(old[1])
+    expect(page).to_have_title(re.compile(r"^\(2\)"))
+    (alert,) = page.evaluate("alerts")
+    assert console.post.movement(old[1]).vehicle.partition("/")[2] in alert
+
+
+def test_a_download_has_only_the_trips_that_the_filter_shows(console, computers, monkeypatch):
+    # This gateway serves no proofs.
+    monkeypatch.setattr(bundles, "requested_certificate", AsyncMock(side_effect=Problem("not_found", "no proof")))
+    (ucr, wanted), _ = ended_trip(console), ended_trip(console)
+    page = console.enter(computers, STEPPE, "trips")
+    page.fill("[name=filter]", ucr)
+    expect(page.locator("tbody tr")).to_have_count(1)
+
+    bundle = zipfile.ZipFile(io.BytesIO(downloaded(page, "#proof-files")))
+
+    assert bundle.read("missing.txt").decode() == f"{wanted}: no proof\n"
+    assert len(bundle.read("index.csv").splitlines()) == 2
