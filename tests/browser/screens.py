@@ -35,6 +35,7 @@ from tests.support.browser.console import (
     browsing,
     give_reason,
     go,
+    replace_file,
     settled,
     speak,
     upload,
@@ -281,10 +282,10 @@ def dialogs_and_files(computers: Computers, corridor: RunningDemo) -> Iterator[t
     upload(page, "#import", "ask.csv", b"HS code;Description;Net weight;Amount\n100199;Wheat;20,000;4760")
     expect(page.locator("#confirm-layout")).to_be_visible()
     yield "lodge-questions", page
-    upload(page, "#import", "goods.csv", b"HS code;Description;Net weight, kg\n020230;Beef;12000\n02O442;Mutton;many")
+    replace_file(page, "goods.csv", b"HS code;Description;Net weight, kg\n020230;Beef;12000\n02O442;Mutton;many")
     expect(page.locator(".goods-row.faulty")).to_be_visible()
     yield "lodge-faulty", page
-    upload(page, "#import", "wheat.xml", (EXAMPLES / "wheat-r055.xml").read_bytes())
+    replace_file(page, "wheat.xml", (EXAMPLES / "wheat-r055.xml").read_bytes())
     expect(page.locator(".goods-row.faulty")).to_have_count(0)
     page.click("[data-details]")
     page.fill("[name$='quantities.0.amount']", "33")

@@ -9,8 +9,9 @@ from playwright.sync_api import expect
 
 from comity._api.gateway.routes.proofs import bundles
 from comity._api.protocol.problems import Problem
-from tests.support.browser.console import downloaded
-from tests.support.harnesses.memory_post import CN, DAY, STEPPE
+from comity._contracts.kernel.trip_references import request_id
+from tests.support.browser.console import downloaded, go, sign
+from tests.support.harnesses.memory_post import CN, DAY, KZ, SILK, STEPPE
 from tests.support.lots.lot import number
 from tests.support.lots.mishaps import HEALTH
 
@@ -64,3 +65,31 @@ def test_a_download_has_only_the_trips_that_the_filter_shows(console, computers,
 
     assert bundle.read("missing.txt").decode() == f"{wanted}: no proof\n"
     assert len(bundle.read("index.csv").splitlines()) == 2
+
+
+def test_a_carriers_order_number_and_its_yard_follow_the_trip(console, computers):
+    post, yard = console.post, "KZ/ELEVATOR-7@46700000,82700000"
+    post.enrol("kz/elevator-7/scale", "terminal", steps=["load"], post=yard)
+    ended_trip(console)  # whose route the plan can copy
+    ucr = console.declare_for(STEPPE)
+    carrier = console.enter(computers, STEPPE, "request")
+    carrier.check(f"[data-name=declarations][value='{ucr}']")
+    carrier.fill("[name=vehicle]", "777 ABC 02")
+    carrier.check("[data-name=driver][value=manned]")
+    carrier.fill("[name=reference]", "po-1001")
+    carrier.click("[data-add=yards]")
+    carrier.fill("[name='yards.0']", "kz/elevator-7")
+    sign(carrier)
+
+    officer = console.enter(computers, KZ, f"plan?request={request_id(STEPPE, 'PO-1001')}")
+    officer.select_option("[name=receiver]", SILK)
+    sign(officer)
+    mrn = post.last_statement.sub
+
+    assert post.view(mrn)["route"][0] == yard
+    go(carrier, "#/trips")
+    carrier.fill("[name=filter]", "po 1001")
+    expect(carrier.locator("tbody tr")).to_have_text([re.compile(f"{mrn}.*PO-1001")])
+    assert b'"PO-1001"' in downloaded(carrier, ".table-foot button:has-text('CSV')")
+    go(carrier, f"#/movement/{mrn}")
+    expect(carrier.locator("#journey")).to_contain_text("Carrier's referencePO-1001")

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.scenes import record_of
-from tests.support.browser.console import confirm, downloaded, go, sign, speak, upload
+from tests.support.browser.console import confirm, downloaded, go, replace_file, sign, speak, upload
 from tests.support.formats.profiles import NEXT_WHEAT, chinese_import
 from tests.support.formats.r055 import wheat
 from tests.support.harnesses.demo_network import CN, KZ
@@ -233,9 +233,11 @@ def test_an_invoice_with_its_packing_list_is_lodged_once_and_the_next_one_too(co
     packing = header + "Goods;Qty (pcs);CTNS;Total G.W. (kg)\nSieve;60;6;121\nTray;40;10;150\nSieve;30;3;65\n"
     page = computers.enter(corridor, "declarant", link={"to": "lodge"})
 
-    def drop(number):
+    def drop(number, *, is_further=False):
         files = {"invoice.csv": invoice.format(number).encode(), "packing.csv": packing.format(number).encode()}
         page.set_input_files("#import", [{"name": n, "mimeType": "text/csv", "buffer": b} for n, b in files.items()])
+        if is_further:
+            page.click("#replace-files")
         expect(page.locator(".sheet-header").first).to_contain_text(f"{number} A3")
         return page.input_value("[name=subject]"), files
 
@@ -249,7 +251,7 @@ def test_an_invoice_with_its_packing_list_is_lodged_once_and_the_next_one_too(co
     page.click("main a[href='#/lodge']")
     assert drop("UM-1")[0] == ucr
     expect(page.locator(".remarks")).to_contain_text(f"{ucr} is lodged with the same load or invoice")
-    assert drop("UM-2")[0] != ucr
+    assert drop("UM-2", is_further=True)[0] != ucr
     expect(page.locator(".remarks li")).to_have_count(0)
 
 
@@ -265,7 +267,7 @@ def test_a_warning_and_a_refusal_of_the_importer_are_shown_in_the_readers_langua
         ("ru", "Архив RAR: требуется декларация на товары или список товаров: сначала распакуйте его"),
     ):
         speak(page, language)
-        upload(page, "#import", f"goods-{language}.rar", b"Rar!\x1a\x07\x00")
+        replace_file(page, f"goods-{language}.rar", b"Rar!\x1a\x07\x00")
         expect(page.get_by_role("alert").filter(has_text="RAR")).to_contain_text(refusal)
 
 

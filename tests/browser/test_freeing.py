@@ -37,7 +37,7 @@ def test_the_task_shows_the_objection_and_frees_the_trucks(computers, console, c
     assert verdict(post, post.trip(ucr, "discharged")) == next_verdict
 
 
-def test_the_form_that_refuses_a_truck_offers_to_free_the_others(computers, console):
+def test_the_form_that_refuses_a_truck_asks_whether_the_lot_may_go_on(computers, console):
     post = console.post
     ucr = post.declare(90)
     refused, other = post.trip(ucr, "handed_over"), post.trip(ucr, "discharged")
@@ -49,11 +49,54 @@ def test_the_form_that_refuses_a_truck_offers_to_free_the_others(computers, cons
         "Refuse the goods"
     ).click()
     give_reason(page, "health")
-    page.locator("label.choice", has_text="handed over so far").click()
     page.click("[data-review]")
-    page.click("[data-back]")  # which keeps that choice
-    page.click("[data-review]")
+    expect(page.locator("[data-answer-lot]")).to_be_visible()
+    expect(page.locator("[data-sign], .lot-question :checked")).to_have_count(0)
+    page.screenshot(path="/tmp/w/a/lot.png")
+    page.locator("label.choice", has_text="The lot may go on").click()
     confirm(page)
 
     assert verdict(post, refused) == "no"
     assert verdict(post, other) == "yes"
+
+
+@pytest.mark.parametrize(("answer", "next_verdict"), [("go_on", "yes"), ("wait", "not_yet")])
+def test_turning_a_truck_away_asks_about_its_lot_and_names_the_other_objections(
+    computers, console, answer, next_verdict
+):
+    post = console.post
+    ucr = post.declare(120)
+    returned = post.trip(ucr, "at_border")
+    post.do("end", KZ, returned, {"result": "returned", **HEALTH})
+    page = console.enter(computers, CN, f"sign/escort.refuse_handover/{post.trip(ucr, 'offered')}")
+    give_reason(page, "health")
+    page.click("[data-review]")
+
+    expect(page.locator(".lot-question")).to_contain_text(returned)
+    page.check(f".lot-question [value={answer}]")
+    page.click("[data-sign]")
+
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+    assert verdict(post, post.trip(ucr, "discharged")) == next_verdict
+
+
+@pytest.mark.parametrize(("answer", "trucks_verdict"), [("refused", "no"), ("freed", "yes")])
+def test_the_queue_asks_once_whether_goods_stay_refused_after_a_release(computers, console, answer, trucks_verdict):
+    post = console.post
+    ucr = post.declare(30)
+    mrn = post.trip(ucr, "discharged")
+    for declared, last, fields in ((number(1), "cancel_import", HEALTH), (number(2), "release_import", {})):
+        post.do("declaration.declare_import", CN, ucr, {"number": declared})
+        post.do("declaration.assign_import", CN, ucr, {"number": declared, "movements": [mrn]})
+        post.do(f"declaration.{last}", CN, ucr, {"number": declared, **fields})
+    page = console.enter(computers, CN, "decide")
+    row = page.locator("#work tr", has_text=f"A later release names a truck that import {number(1)} refuses")
+
+    row.locator("[data-action]").click()
+    page.check(f"[data-name='#answers.{mrn}'][value={answer}]")
+    page.click("[data-review]")
+    confirm(page)
+
+    tasks = console.gateway.ask(f"view/declaration/{ucr}")["tasks"]
+    assert "released_since" not in {each["code"] for each in tasks}
+    assert verdict(post, mrn) == trucks_verdict

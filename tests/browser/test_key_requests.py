@@ -67,8 +67,10 @@ def test_a_yard_is_placed_in_degrees_and_its_enrolment_is_listed_as_signed(conso
     page.fill("[name=yard_place]", "kz/elevator-7@46.7012, 82.7")
     upload(page, "[name=file]", "scale.pub", key_of("a new key").cose_key)
     page.click("form.form button[type=submit]")
+    expect(page.locator("#privileged")).to_contain_text("KZ/ELEVATOR-7@46701200,82700000")
     page.check("[data-confirm]")
     page.click("[data-review]")
+    expect(page.locator(".review")).to_contain_text("ELEVATOR-7")
     page.click("[data-sign]")
     expect(page.locator(".stats")).to_contain_text("1 / 1")
 

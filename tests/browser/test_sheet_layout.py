@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from tests.support.browser.console import sign, upload
+from tests.support.browser.console import replace_file, sign, upload
 from tests.support.formats.sheets import as_csv, as_xlsx, rows_of
 from tests.support.harnesses.demo_network import KZ
 
@@ -18,7 +18,7 @@ NEXT = TURKISH.format(number="UT-8", seller="Urzhar Tekstil") + "Perde;630392;60
 
 
 def drop(page, name, text):
-    upload(page, "#import", name, as_csv(rows_of(text)))
+    replace_file(page, name, as_csv(rows_of(text)))
     expect(page.locator(".sheet-layout h3")).to_have_text(name)
 
 
@@ -141,8 +141,8 @@ def test_a_csv_file_in_a_code_page_is_read_once_the_broker_has_chosen_its_encodi
     kazakh = "Наименование;Код ТН ВЭД;Вес брутто, кг\nБидай ұны;110100;500\n".encode("kz1048")
     chinese = "品名,商品编码,毛重(kg)\n轮胎,401110,500\n".encode("gbk")
     for data, encoding, name in ((kazakh, "kz1048", "Бидай ұны"), (chinese, "gb18030", "轮胎")):
-        upload(page, "#import", f"{encoding}.csv", data)
-        expect(page.locator("[role=alert]")).to_contain_text("мәтін UTF-8 кодтауында емес")
+        replace_file(page, f"{encoding}.csv", data)
+        expect(page.locator("[role=alert]")).to_contain_text("қай кодтауда екені көрсетілмеген")
         page.click(f"[data-encoding={encoding}]")
         expect(field(page, "goods.0.description")).to_have_value(name)
 

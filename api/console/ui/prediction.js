@@ -9,6 +9,7 @@
 //   50 of them.
 // - For a decision on an import, it gives the verdicts of up to 50 trucks: first those of that import, and then the
 //   export's newest.
+// - If the importing side objects to goods of a lot, the review asks whether that lot may go on.
 // - The first signer of a joint ruling sees what follows once the other side signs.
 // - When a firm creates a record, the prediction assumes that nobody else has used its reference.
 // - A rejection's details exist only in English, so the review gives its translated outcome. A command's `--dry-run`
@@ -28,7 +29,7 @@ import { stateName, toneOf } from "./status.js";
 /**
  * @import { Statement } from "../core/outbox.js"
  *
- * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, warnings?: string[], stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean, freed_trucks?: string[] }} TrialResult
+ * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, warnings?: string[], doubts?: import("./lot-question.js").Doubt[], stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean, freed_trucks?: string[] }} TrialResult
  * @typedef {{ results?: TrialResult[], isPending: boolean, maySign: boolean, hasChanged?: boolean }} Trial
  * @typedef {{ title?: string, lines: (string | false)[], isTrouble?: boolean }} Outlook
  */
@@ -61,6 +62,8 @@ export function rejectionText(outcome, detail, kind) {
   // Every other cause of this outcome is about a document that exists already.
   if (outcome === "document_not_for_this_consignment" && kind === "document.issue")
     return t("certificate.unknown_reference");
+  const [, terminal] = detail?.match(/this place belongs to the firm of (\S+);/) ?? [];
+  if (terminal) return t("enrol_list.place_taken", { terminal });
   // A refusal at intake has a fixed text, which may be followed by the records that it is about.
   const [, explanation = "", subjects = ""] = detail?.match(/^(.*?)( \(.*\))?$/) ?? [];
   if (explanation.includes("; ") && warningText(explanation)) return warningText(explanation) + subjects;
@@ -129,7 +132,9 @@ function outlookOf(result) {
 
 /** Equal for trials that read the same. Their records never are, because they have the time of the trial. */
 const wording = (/** @type {TrialResult[]} */ results) =>
-  JSON.stringify(results.map((each) => (each.result === "accepted" ? outlookOf(each) : [each.result, each.outcome])));
+  JSON.stringify(
+    results.map((each) => (each.result === "accepted" ? [outlookOf(each), each.doubts] : [each.result, each.outcome])),
+  );
 
 const isAlarming = (/** @type {TrialResult} */ each) =>
   each.result === "rejected" || (each.result === "accepted" && outlookOf(each).tone === "warning");

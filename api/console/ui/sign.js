@@ -17,6 +17,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "../vendor
 import { useActivation } from "./activation.js";
 import { Badge, Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
+import { useLotQuestions } from "./lot-question.js";
 import { InReview, KnownFiles, Payload } from "./payload.js";
 import { isRejected, Prediction, rejectionText, useTrial } from "./prediction.js";
 
@@ -65,6 +66,12 @@ export function SignButton({ onSign, busy, danger, doubtful, children }) {
   `;
 }
 
+function focusLotQuestion() {
+  const unanswered = [...document.querySelectorAll(".lot-question")].find((each) => !each.querySelector(":checked"));
+  unanswered?.scrollIntoView({ block: "center" });
+  unanswered?.querySelector("input")?.focus({ preventScroll: true });
+}
+
 /**
  * Show what will be signed, by whom and with what result, and the button that signs it. A statement that the trial
  * rejects can still be signed, because it may rest on one that is on its way.
@@ -72,7 +79,7 @@ export function SignButton({ onSign, busy, danger, doubtful, children }) {
  * @param {string} props.action
  * @param {Statement[]} [props.statements] those to try
  * @param {() => Promise<boolean>} [props.mayProceed] a last check of the caller's own
- * @param {() => Promise<unknown>} props.onSign
+ * @param {(freeings: Statement[]) => Promise<unknown>} props.onSign must sign those after the statements
  * @param {() => void} props.onBack
  * @param {string} [props.back]
  * @param {boolean} [props.danger]
@@ -91,9 +98,10 @@ export function Review({
   const trial = useTrial(statements);
   const { lacking, companions, isSafe } = useActivation(statements);
   const isWithheld = lacking.length > 0 || companions.length > 0;
+  const lots = useLotQuestions(trial.results?.at(-1)?.doubts ?? []);
   const { run, busy, error } = useAction(async () => {
     const checks = await Promise.all([mayProceed?.() ?? true, trial.stillHolds(), isSafe()]);
-    if (checks.every(Boolean)) await onSign();
+    if (checks.every(Boolean)) await onSign(lots.freeings);
   });
   const { person } = session.value;
   const signer = person?.name ? `${person.name} (${person.participant})` : person?.participant;
@@ -101,6 +109,7 @@ export function Review({
     <div class="review" tabindex="-1" ref=${useFocus()} role="group" aria-label=${t("review.title")}>
       <p class="review-title">${t("review.title")}</p>
       <div class="review-content">${children}</div>
+      ${lots.questions}
       <p class="muted">${t("review.signer", { name: signer })}</p>
       <div class="review-foot">
         ${lacking.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.too_early", { versions: lacking.join(", ") })} <code>comity upgrade plan</code><//>`}
@@ -108,7 +117,8 @@ export function Review({
         ${statements.length > 0 && !isWithheld && html`<${Prediction} statements=${statements} trial=${trial} />`}
         <${ErrorNotice} error=${error} />
         <div class="actions">
-          ${trial.maySign && !isWithheld && html`<${SignButton} onSign=${run} busy=${busy} danger=${danger} doubtful=${isRejected(trial)}>${t("sign.button", { do: action })}<//>`}
+          ${!lots.isAnswered && html`<${Button} variant="primary" data-answer-lot onClick=${focusLotQuestion}>${t("lot.answer_first")}<//>`}
+          ${trial.maySign && !isWithheld && lots.isAnswered && html`<${SignButton} onSign=${run} busy=${busy} danger=${danger} doubtful=${isRejected(trial)}>${t("sign.button", { do: action })}<//>`}
           <${Button} variant=${isRejected(trial) ? "primary" : undefined} data-back onClick=${onBack}>${back}<//>
         </div>
       </div>
@@ -272,10 +282,11 @@ export function SignForm({
         return false;
       }
     };
-    const sign = async () => {
+    /** @param {Statement[]} freeings */
+    const sign = async (freeings) => {
       const warning = await onSign?.(statement);
       const signed = [];
-      for (const step of stepsOf(statement)) signed.push((await submit(step)).id);
+      for (const step of [...stepsOf(statement), ...freeings]) signed.push((await submit(step)).id);
       onSigned?.(true);
       setStep({ statement, ids: signed, warning });
       await form.discard();

@@ -132,12 +132,17 @@ _LAST_RESULT = """async () => {
 
 
 def confirm(page: Page, until: str = "final") -> None:
-    """Sign the open review, and wait for its statements to reach a state. The ledger must do what was predicted."""
+    """Sign the open review, and wait for its statements to reach a state. The ledger must do what was predicted.
+
+    If the review asks about a lot, and the test has not answered, its trucks wait.
+    """
     prediction = page.locator(".prediction")
     is_settled = until in ("final", "refused")
     if is_settled:
         expect(prediction).not_to_have_attribute("data-result", "pending")
     predicted = prediction.get_attribute("data-outcome") or prediction.get_attribute("data-state")
+    for unanswered in page.locator(".lot-question:not(:has(:checked)) [value=wait]").element_handles():
+        unanswered.check()
     page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", until)
     if is_settled:
@@ -152,6 +157,15 @@ def sign(page: Page, until: str = "final") -> None:
 
 def upload(page: Page, selector: str, name: str, data: bytes) -> None:
     page.set_input_files(selector, {"name": name, "mimeType": "application/octet-stream", "buffer": data})
+
+
+def replace_file(page: Page, name: str, data: bytes) -> None:
+    """Drop a file on a declaration's form, in place of any earlier one."""
+    expect(page.locator("#import")).to_be_attached()
+    is_asked = page.locator(".file-reading, .lodge .notice.tone-success").count() > 0
+    upload(page, "#import", name, data)
+    if is_asked:
+        page.click("#replace-files")
 
 
 def paste(page: Page, selector: str, text: str) -> None:

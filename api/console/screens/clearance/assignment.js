@@ -3,7 +3,6 @@
 
 import { pair, t } from "../../core/i18n.js";
 import { html, Notice, RadioField, SelectField } from "../../ui/index.js";
-import { FreeOthers, freeingOthers } from "./freeing.js";
 import {
   chosenImport,
   chosenTrucks,
@@ -38,8 +37,22 @@ const askedImports = (record) => allImports(record).filter(({ question }) => que
 const isInDoubt = (declared) => declared?.question?.kind === "still_refused";
 const answered = (form, mrns, answer) => mrns.filter((mrn) => form.get(`${ANSWERS}.${mrn}`) === answer);
 
+const releasedSince = ({ tasks }) => tasks.filter(({ code }) => code === "released_since").map(({ about }) => about);
+
+/** Return the record with a question on each refusal whose truck a later release names. Only a task says that. */
+function withQuestions(view) {
+  const question = { kind: "still_refused", needs_repeat: false, releases: [] };
+  const isAsked = (each) =>
+    isCancelled(each) && each.movements?.length > 0 && releasedSince(view).includes(each.number);
+  const asking = (imports = []) =>
+    imports.map((each) => (isAsked(each) && !each.question ? { ...each, question } : each));
+  return { ...view.record, imports: asking(view.record.imports), earlier_imports: asking(view.record.earlier_imports) };
+}
+
 /** What the record's task asks first. */
 export function questionText(view) {
+  const [number] = releasedSince(view);
+  if (number) return `${t("assignment.released_since", { number })} ${t("assignment.still_refused")}`;
   return t(isInDoubt(askedImports(view.record)[0]) ? "assignment.still_refused" : "assignment.question");
 }
 
@@ -100,9 +113,18 @@ function refusedAmongChosen({ form, record }) {
   return (form.get(TRUCKS) ?? []).filter((mrn) => refusalsOf(record, mrn).length > 0);
 }
 
-const namedAsRefused = (context) => (isCancelled(chosenImport(context)) ? chosenTrucks(context.form) : []);
+/** As `answer_steps` in api/documents/inbound/questions.py. Without it, the queue would ask again. */
+function confirmations(record, mrns, remark) {
+  const numbers = new Set(mrns.flatMap((mrn) => refusalsOf(record, mrn)).map(({ number }) => number));
+  const textOf = (number) => [`Goods stay refused under ${number}.`, remark].filter(Boolean).join(" ");
+  return [...numbers].map((number) => ({
+    kind: "declaration.note",
+    payload: { kind: "remark", note: textOf(number) },
+  }));
+}
 
-function Question({ form, record, view }) {
+function Question({ form, view }) {
+  const record = withQuestions(view);
   const declared = chosenImport({ form, record });
   const about = isCancelled(declared) ? "assignment.cancelled" : "assignment.about";
   if (isInDoubt(declared)) return html`<${Doubt} form=${form} record=${record} refusal=${declared} />`;
@@ -114,25 +136,28 @@ function Question({ form, record, view }) {
     <${Notice}>${t(about)}<//>
     <${TruckChoice} form=${form} record=${record} declared=${declared} alternatives=${isCancelled(declared) ? [noTruckOption()] : []} />
     <${Answers} form=${form} record=${record} mrns=${refusedAmongChosen({ form, record })} question=${t("assignment.has_all")} options=${options} />
-    <${FreeOthers} form=${form} record=${record} view=${view} mrns=${namedAsRefused({ form, record })} />
   `;
 }
 
 /** @type {import("../records/profiles.js").FormDesign} */
 export const ASSIGNMENT = {
-  initial: ({ record, part }) => {
+  initial: ({ view, part }) => {
+    const record = withQuestions(view);
     const asked = askedImports(record)[0] ?? onlyOne(allImports(record));
     return valuesFor(part ? importByKey(record, part) : asked);
   },
   fields: { number: AskedImport, movements: Question, note: {} },
   omit: ["cancellation", "frees"],
-  statements: ({ note }, context) => {
+  statements: ({ note }, given) => {
+    const context = { ...given, record: withQuestions(given.view) };
     const { form, record } = context;
     const declared = chosenImport(context);
-    if (isInDoubt(declared)) return withNote(withFreedTrucks(answerToDoubt(context, declared), context), note);
-    const freed = answered(form, refusedAmongChosen(context), "freed");
-    const steps = [...naming(declared, chosenTrucks(form)), ...freeing(record, freed)];
-    return [...withNote(withFreedTrucks(steps, context), note), ...freeingOthers(context, namedAsRefused(context))];
+    const asked = isInDoubt(declared) ? declared.movements : refusedAmongChosen(context);
+    const steps = isInDoubt(declared)
+      ? answerToDoubt(context, declared)
+      : [...naming(declared, chosenTrucks(form)), ...freeing(record, answered(form, asked, "freed"))];
+    const remarks = confirmations(record, answered(form, asked, "refused"), !steps.length && note);
+    return [...withNote(withFreedTrucks(steps, context), note), ...remarks];
   },
   review: inOfficersWords,
 };

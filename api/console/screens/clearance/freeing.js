@@ -1,17 +1,18 @@
-// The form in which the importing side frees trucks after an objection, and the same offer where it refuses trucks.
+// The form in which the importing side frees trucks after an objection.
 
 import { useData } from "../../core/data.js";
 import { subjectPath } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
 import { Facts, FormError, html, Notice, RadioField } from "../../ui/index.js";
+import { objectionText } from "../../ui/lot-question.js";
 import { useLayoutEffect } from "../../vendor/hooks.js";
-import { importsOfTruck, isCancelled } from "./import-steps.js";
-import { isOffered, truckLabel, useTrucks } from "./trucks.js";
+import { truckLabel, useTrucks } from "./trucks.js";
 
 // What the officer was shown, which is what gets signed.
 const SEEN = "#objections";
 const EXTENT = "#extent";
-const [NOBODY, SO_FAR, FOR_GOOD] = ["nobody", "so_far", "for_good"];
+const [SO_FAR, FOR_GOOD] = ["so_far", "for_good"];
+const UNFOLDED_TRUCKS = 10;
 
 /** Keep the objections in the form. If they change while it is open, the officer must choose again. */
 function useObjections(form, ucr) {
@@ -26,15 +27,19 @@ function useObjections(form, ucr) {
   return form.get(SEEN);
 }
 
-const objectionText = (ucr, { kind, mrn, reason_code }) =>
-  [t(`freeing.kind.${kind}`), mrn && truckLabel(ucr, mrn), reason_code && t(`reason.${reason_code}`)]
-    .filter(Boolean)
-    .join(" · ");
+function Waiting({ ucr, mrns }) {
+  const list = mrns.map((mrn) => html`<div>${truckLabel(ucr, mrn)}</div>`);
+  if (mrns.length <= UNFOLDED_TRUCKS) return list;
+  return html`<details><summary>${t("table.rows", { n: mrns.length })}</summary><div class="long-choices">${list}</div></details>`;
+}
 
-function Objections({ ucr, seen }) {
-  const items = seen.open.map((each) => [t("freeing.objection"), objectionText(ucr, each)]);
-  const waiting = seen.waiting.map((mrn) => truckLabel(ucr, mrn)).join("; ");
-  return html`<${Facts} items=${[...items, ...(waiting ? [[t("freeing.waiting"), waiting]] : [])]} />`;
+function Objections({ ucr, seen: { open, waiting } }) {
+  const items = open.map((each) => [
+    t("freeing.objection"),
+    objectionText(each, each.mrn && truckLabel(ucr, each.mrn)),
+  ]);
+  const trucks = waiting.length > 0 && [t("freeing.waiting"), html`<${Waiting} ucr=${ucr} mrns=${waiting} />`];
+  return html`<${Facts} items=${[...items, trucks]} />`;
 }
 
 function extents(ucr, { handover }) {
@@ -54,12 +59,12 @@ function Extent({ form, record: { ucr } }) {
   `;
 }
 
-function freeingStep(form, furtherObjections, fields = {}) {
+function freeingStep(form, fields) {
   const { objections, handover } = form.get(SEEN);
   const extent = { ...(handover && { handover }), ...(form.get(EXTENT) === FOR_GOOD && { close: true }) };
   return {
     kind: "declaration.free_trucks",
-    payload: { objections: objections + furtherObjections, ...extent, ...fields },
+    payload: { objections, ...extent, ...fields },
   };
 }
 
@@ -69,32 +74,6 @@ export const FREEING = {
   omit: ["objections", "handover"],
   statements: ({ note }, { form }) => {
     if (!form.get(EXTENT)) throw new FormError(t("freeing.question"));
-    return [freeingStep(form, 0, note ? { note } : {})];
+    return [freeingStep(form, note ? { note } : {})];
   },
 };
-
-const isRefused = (record, mrn) =>
-  importsOfTruck(record, mrn).some((declared) => isCancelled(declared) || declared.procedure?.awaits_answer);
-const refusesFurtherTruck = (record, mrns) => mrns.some((mrn) => !isRefused(record, mrn));
-
-function Offer({ form, ucr }) {
-  const seen = useObjections(form, ucr);
-  if (!seen) return null;
-  const options = [{ value: NOBODY, label: t("freeing.later") }, ...extents(ucr, seen)];
-  return html`
-    ${seen.open.length > 0 && html`<${Objections} ucr=${ucr} seen=${seen} />`}
-    <${RadioField} form=${form} name=${EXTENT} label=${t("freeing.others")} hint=${t("freeing.others.hint")} options=${options} optional />
-  `;
-}
-
-/** Offer to free the export's other trucks, if the form refuses a further one of `mrns`. */
-export const FreeOthers = ({ form, record, view, mrns }) =>
-  refusesFurtherTruck(record, mrns) &&
-  isOffered(view, "free_trucks") &&
-  html`<${Offer} form=${form} ucr=${record.ucr} />`;
-
-/** Return the freeing that follows a refusal of `mrns`. That refusal is one objection more than the officer saw. */
-export function freeingOthers({ form, record }, mrns) {
-  const isChosen = [SO_FAR, FOR_GOOD].includes(form.get(EXTENT));
-  return isChosen && refusesFurtherTruck(record, mrns) ? [freeingStep(form, 1)] : [];
-}

@@ -196,14 +196,19 @@ function goodsText({ goods, goods_list: list }) {
 }
 
 const objectionsPath = (ucr) => `${declarationPath(ucr)}/objections`;
-const trucksInDoubt = (ucr) =>
-  recall(objectionsPath(ucr))
-    ?.waiting.map((mrn) => plateOf(ucr, mrn) || mrn)
-    .join(", ") ?? "";
+const NAMED_TRUCKS = 5;
+// The gateway judges every truck of the lot for this.
+const OBJECTIONS_REFRESH_MS = 60_000;
+
+function trucksInDoubt(ucr) {
+  const waiting = recall(objectionsPath(ucr))?.waiting ?? [];
+  const plates = waiting.slice(0, NAMED_TRUCKS).map((mrn) => plateOf(ucr, mrn) || mrn);
+  return plates.join(", ") + (waiting.length > NAMED_TRUCKS ? ` (+${waiting.length - NAMED_TRUCKS})` : "");
+}
 
 function useTrucksInDoubt({ subject, tasks }) {
   const isAsked = tasks.some(({ events }) => events.includes("free_trucks"));
-  useData(isAsked ? objectionsPath(subject) : null, { every_ms: 3 * SUMMARY_REFRESH_MS });
+  useData(isAsked ? objectionsPath(subject) : null, { every_ms: OBJECTIONS_REFRESH_MS });
   useSource(isAsked ? trucksSource(subject) : null);
 }
 

@@ -4,7 +4,6 @@ import { recall } from "../../core/data.js";
 import { t } from "../../core/i18n.js";
 import { Facts, FormError, html, Notice, RadioField } from "../../ui/index.js";
 import { ReasonField, reasonValues } from "../records/reason-field.js";
-import { FreeOthers, freeingOthers } from "./freeing.js";
 import {
   chosenImport,
   chosenTrucks,
@@ -141,14 +140,13 @@ const REFUSAL = {
     reason: (context) =>
       !isCancelled(chosenImport(context)) &&
       html`<${ReasonField} form=${context.form} kind="declaration.cancel_import" schema=${REASON_SCHEMA} />`,
-    freeing: (context) => html`<${FreeOthers} ...${context} mrns=${refusedWithTruck(context)} />`,
   },
   statements: ({ number }, context) => {
     const { reason_code, reason } = reasonValues(REASON_SCHEMA, context.form.values);
     const remark = reason?.trim() ? { reason: reason.trim() } : {};
     const mrns = refusedWithTruck(context);
     const steps = refusing(importOf(context, number), mrns, { reason_code, ...remark });
-    return [...withFreedTrucks(steps, context), ...freeingOthers(context, mrns)];
+    return withFreedTrucks(steps, context);
   },
   review: inOfficersWords,
   danger: true,
@@ -204,13 +202,11 @@ export const CANCELLATION = {
       html`<${ImportChoice} form=${form} record=${record} options=${inForce(record).map(importOption)} />`,
     trucks: RefusedTrucks,
     reason: {},
-    freeing: (context) => html`<${FreeOthers} ...${context} mrns=${knownTrucks(context.form) ?? []} />`,
   },
   omit: ["receipt", "refused"],
   statements: (reasonFields, context) => {
     const mrns = knownTrucks(context.form);
-    const steps = withFreedTrucks(refusing(chosenImport(context), mrns, reasonFields), context);
-    return [...steps, ...freeingOthers(context, mrns ?? [])];
+    return withFreedTrucks(refusing(chosenImport(context), mrns, reasonFields), context);
   },
   review: inOfficersWords,
 };

@@ -89,7 +89,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
     tab("trouble", t("fleet.trouble"), "danger"),
     ...stagesOf(trips).map((stage) => tab(stage, t(`stage.${stage}`))),
   ];
-  const { vehicle, mrn, status, progress, carrier, mass, since } = tripColumns();
+  const { vehicle, mrn, request, status, progress, carrier, mass, since } = tripColumns();
   const pass = (trip) =>
     mayPass(trip) && html`<${Button} small icon="qr-code" href=${href("pass", trip.mrn)}>${t("paper.pass")}<//>`;
   const columns = [
@@ -107,6 +107,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
       cell: (trip) => html`<${Deadline} ms=${trip.deadline_ms} />`,
     },
     !caller.seesAll && { title: t("paper.pass"), type: "actions", cell: pass },
+    request,
   ];
   const empty = html`<${Empty} icon="truck" title=${t(trips.length ? "fleet.no_match" : "fleet.empty")}>${!trips.length && t("fleet.empty.about")}<//>`;
   return html`
@@ -187,7 +188,7 @@ export function Trips({ query, caller }) {
   const action = html`<${PostPicker} /><${Downloads} period=${period} post=${filter.post} trips=${shown} isFiltered=${isFiltered} />`;
   const list = (trips) => {
     const rows = trips.filter(isWanted);
-    const { vehicle, mrn, planned, way, status, carrier, mass } = tripColumns();
+    const { vehicle, mrn, request, planned, way, status, carrier, mass } = tripColumns();
     const isCut = trips.length > MAX_LISTED_TRIPS;
     const total = isCut ? "—" : decimal(Math.round(rows.reduce((sum, trip) => sum + (trip.mass_g ?? 0), 0) / 1000));
     const columns = [
@@ -204,6 +205,7 @@ export function Trips({ query, caller }) {
       { title: t("field.reason"), value: (trip) => reasonsOf(trip.verdict).join("; "), exportOnly: true },
       caller.seesAll && carrier,
       { ...mass, total },
+      request,
     ];
     return html`
       ${isCut && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}

@@ -10,9 +10,13 @@
 // **Movement history** has each trip's verdict, with its worst reason. It also downloads the crossing certificates of the
 // trips that it shows, as one ZIP file, [up to a limit](docs/reference/limits.md#files).
 //
+// A request can have your own order number as its reference. Lists show it below the plate, and their filters and CSV
+// files have it.
+//
 // A crossing pass expires, so the console renews it for as long as its page is open.
 
 import { t } from "../../core/i18n.js";
+import { referenceOf } from "../../core/request-id.js";
 import { href } from "../../core/router.js";
 import { vehicleName } from "../../ui/map.js";
 import { profiles } from "../records/profiles.js";
@@ -27,7 +31,7 @@ export const screens = { trucks: Fleet, trips: Trips, pass: Pass, plan: Plan, re
 export const preloaders = { trucks: preloadFleet, trips: preloadTrips, requests: preloadRequests };
 
 profiles.set("trip", {
-  title: (subject) => `${t("search.type.trip")} ${subject}`,
+  title: (subject) => `${t("search.type.trip")} ${referenceOf(subject)}`,
   list: () => ({ href: href("requests"), label: t("requests.title") }),
   headline: ({ record: { terms } }) => terms.declarations?.join(", ") ?? t("plan.empty"),
   party: ({ terms }) => [t("movement.vehicle"), vehicleName(terms.vehicle)],

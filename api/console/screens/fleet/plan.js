@@ -3,8 +3,9 @@
 import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
 import { HOUR_MS, mass, ownCountry, zonedDateTime } from "../../core/format.js";
-import { authorities, get, getAll, subjectPath, query as withQuery } from "../../core/gateway.js";
+import { authorities, get, getAll, query as withQuery } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
+import { referenceOf, requestId } from "../../core/request-id.js";
 import { href } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
 import {
@@ -33,13 +34,18 @@ import { newReference } from "../lodging/content.js";
 import { CONTAINER_PATTERN, PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { loadDeclarations } from "../lodging/list.js";
 import { FirmField, PLACE_PATTERN, PostField, ROLES_OF_FIELD } from "../records/named-fields.js";
-import { loadRequests } from "./requests.js";
+import { fetchView } from "../records/profiles.js";
+import { fetchBeginning } from "../records/record.js";
+import { loadRequests, NotPlanned } from "./requests.js";
 import { wayOf } from "./trips.js";
 
 const MRN_VALUES = "0123456789A?BCDEFGHIJK?LMNOPQRSTU?VWXYZ";
 const NEW_ROUTE = "new";
 const DEFAULT_ROUTE = { corridor_m: 500, limit_to_border_s: 7_200, limit_to_destination_s: 7_200 };
 const RECENT_TRIPS = 200;
+// A longer one has no room for the carrier's prefix.
+const REFERENCE_PATTERN = "^[A-Z0-9/-]{1,26}$";
+const YARD_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+)$";
 
 /** A new movement reference number: year, country, twelve random characters, the procedure, and a check digit. */
 function newMrn() {
@@ -197,7 +203,24 @@ function termsOf({ load, driver, declarations, containers = [], vehicle, truck, 
   return { ...goods, ...(driver === "manned" ? { manned: true } : { truck }), vehicle, trailer, containers };
 }
 
-function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller }) {
+/** As `with_yards` in Python. A route that was copied from an earlier trip loses that trip's yards. */
+function withYards({ route, exit_post }, codes, terminals) {
+  if (!codes) return route;
+  const codeOf = (place) => place.split("@")[0];
+  const enrolled = terminals.filter(({ post }) => post);
+  const yards = codes.map((code) => {
+    const found = enrolled.find(({ post }) => codeOf(post) === code);
+    if (!found) throw new FormError(t("plan.unknown_yard", { code }));
+    return found.post;
+  });
+  const isOtherYard = (place) =>
+    !corridor.value.agreed &&
+    enrolled.some(({ post, steps }) => post === place && steps?.length && !steps.includes("control"));
+  const atDeparture = yards.filter((place) => place.slice(0, 2) === exit_post.slice(0, 2));
+  return unique([...atDeparture, ...route.filter((place) => !isOtherYard(place)), ...yards]);
+}
+
+function PlanForm({ choices: { goods, trips, routes, request, not_planned, terminals }, isEmpty, caller }) {
   const { terms = {} } = request ?? {};
   const route = routes.find(
     ({ exit_post }) => !terms.exit_post || exit_post.split("@")[0] === terms.exit_post.split("@")[0],
@@ -214,13 +237,13 @@ function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller 
       receiver,
       exit_post,
       entry_post,
-      route: places,
       corridor_m,
       limit_to_border_s,
       limit_to_destination_s,
       priority,
     } = values;
     const tares = terms.container_tares?.filter(({ container }) => values.containers?.includes(container));
+    const places = withYards(values, terms.yards, terminals);
     const way = { exit_post, entry_post, route: places, corridor_m, limit_to_border_s, limit_to_destination_s };
     // Without goods, no declaration names the other side, and nothing is weighed at loading.
     const partner = authorities().find(({ name }) => name !== caller.authority)?.name;
@@ -245,13 +268,15 @@ function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller 
     html`<${FirmField} form=${form} name=${name} label=${label} roles=${ROLES_OF_FIELD[name]} />`;
   const wishes = [
     [t("field.wanted_ms"), zonedDateTime(terms.wanted_ms)],
+    [t("field.yards"), terms.yards?.join(", ")],
     [t("field.note"), terms.note && html`<span class="remark">${terms.note}</span>`],
   ];
   const done = ({ subject }) =>
     html`<div><${Button} variant="primary" data-follow href=${href("movement", subject)}>${t("plan.open")}<//></div>`;
   return html`
     <${SignForm} form=${form} kind="escort.plan" build=${build} done=${done} cancel=${href("trucks")}>
-      ${(terms.note || terms.wanted_ms) && html`<${Notice} title=${t("plan.wishes")}><${Facts} items=${wishes} /><//>`}
+      <${NotPlanned} reason=${not_planned} />
+      ${(terms.note || terms.wanted_ms || terms.yards) && html`<${Notice} title=${t("plan.wishes")}><${Facts} items=${wishes} /><//>`}
       <${Load} form=${form} goods=${goods} />
       <${Vehicle} form=${form} trips=${trips}>
         ${form.values.load === "empty" && html`<${MassField} form=${form} name="tare_g" label=${t("field.tare_g")} optional min=${1} />`}
@@ -264,13 +289,14 @@ function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller 
 
 export function Plan({ query, caller }) {
   const load = async () => {
-    const asked = query.request && get(`v1/records/trip/${subjectPath(query.request)}`);
-    const [choices, request] = await Promise.all([loadChoices(caller), asked]);
-    return { ...choices, request: request?.record };
+    const [choices, view] = await Promise.all([loadChoices(caller), query.request && fetchView("trip", query.request)]);
+    const terminals =
+      view?.record?.terms.yards && (await getAll("v1/participants", "participants", { role: "terminal" }));
+    return { ...choices, request: view?.record, not_planned: view?.not_planned, terminals };
   };
   const result = useData(withQuery("plan", { request: query.request }), { load });
   return html`
-    <${Page} title=${t("movement.do.plan")} subtitle=${query.request && t("plan.from_request", { reference: query.request })} back=${{ href: href("trucks"), label: t("fleet.title") }}>
+    <${Page} title=${t("movement.do.plan")} subtitle=${query.request && t("plan.from_request", { reference: referenceOf(query.request) })} back=${{ href: href("trucks"), label: t("fleet.title") }}>
       <div class="narrow"><${Loaded} result=${result}>${(choices) => html`<${PlanForm} choices=${choices} isEmpty=${Boolean(query.empty)} caller=${caller} />`}<//></div>
     <//>
   `;
@@ -282,7 +308,7 @@ async function requestConcerns(/** @type {any} */ { vehicle, declarations = [], 
   const requests = await loadRequests("", RECENT_TRIPS).catch(() => []);
   const open = requests.filter(({ record }) => record.state === "requested");
   const others = [
-    ...open.map(({ subject, record }) => ({ ...record.terms, name: subject })),
+    ...open.map(({ subject, record }) => ({ ...record.terms, name: referenceOf(subject) })),
     ...trips.filter(({ stage }) => stage !== "ended").map((trip) => ({ ...trip, name: trip.mrn })),
   ];
   const isSame = (other) => other.vehicle === vehicle && other.declarations?.some((ucr) => declarations.includes(ucr));
@@ -298,6 +324,10 @@ const RequestConcerns = ({ concerns }) =>
 
 function RequestForm({ choices: { goods, trips }, caller }) {
   const form = useForm({ load: "goods", driver: "unmanned", departure: caller.authority }, "trip.request/form");
+  const schema = useData("beginning/trip.request", { load: () => fetchBeginning("trip.request") }).data;
+  const mayChooseYards = Boolean(schema?.properties.yards);
+  const yard = (name, at) =>
+    html`<${TextField} form=${form} name=${name} label="${t("field.yards")} ${at + 1}" hideLabel pattern=${YARD_PATTERN} />`;
   const build = async (values) => {
     const homes = unique(
       goods.filter(({ ucr }) => values.load === "goods" && values.declarations.includes(ucr)).map(({ home }) => home),
@@ -310,10 +340,13 @@ function RequestForm({ choices: { goods, trips }, caller }) {
       departure: homes[0] ?? values.departure,
       wanted_ms: values.wanted_ms,
       note: values.note,
+      yards: mayChooseYards && values.yards?.some(Boolean) ? unique(values.yards) : undefined,
     };
+    const reference = values.reference || newReference(ownCountry());
     return {
       kind: "trip.request",
-      subject: newReference(ownCountry()),
+      subject: await requestId(caller.id, reference),
+      title: reference,
       payload,
       concerns: await requestConcerns(payload, trips),
     };
@@ -328,6 +361,8 @@ function RequestForm({ choices: { goods, trips }, caller }) {
       <${Card} title=${t("request.departure")}>
         <div class="stack">
           ${form.values.load === "empty" && html`<${RadioField} form=${form} name="departure" label=${t("authority.departure")} inline options=${sides} />`}
+          <${TextField} form=${form} name="reference" label=${t("request.reference")} hint=${t("request.reference.hint")} pattern=${REFERENCE_PATTERN} optional />
+          ${mayChooseYards && html`<${ListField} form=${form} name="yards" label=${t("field.yards")} hint=${t("request.yards.hint", { example: `${ownCountry()}/ELEVATOR-7` })} optional newItem=${() => undefined} addLabel=${t("form.add_row")}>${yard}<//>`}
           <${MomentField} form=${form} name="wanted_ms" label=${t("field.wanted_ms")} optional />
           <${TextField} form=${form} name="note" label=${t("field.note")} hint=${t("form.lasting")} optional multiline maxLength=${200} />
         </div>

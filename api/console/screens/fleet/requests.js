@@ -6,6 +6,7 @@ import { getAll, ifRefused, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { participantLabel, participantName } from "../../core/names.js";
 import { chosenPost, usePost, withPost } from "../../core/post.js";
+import { referenceOf } from "../../core/request-id.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import {
@@ -38,7 +39,7 @@ export function PlanButton({ view: { record }, small, variant = "primary" }) {
 }
 
 /** Why the connector has not planned a request, and who can act. */
-function NotPlanned({ reason }) {
+export function NotPlanned({ reason }) {
   if (!reason) return null;
   return html`<${Notice} tone="warning" title=${messageText(reason, reason.text)}>${reason.detail}<//>`;
 }
@@ -86,9 +87,10 @@ export function Requests({ caller }) {
   const post = usePost();
   const result = useSource(requestsSource(post), 4_000);
   const vehicle = ({ subject, record }) =>
-    html`<${RecordLink} contract="trip" subject=${subject}>${vehicleName(record.terms.vehicle)}<//><span class="subline mono">${subject}</span>`;
+    html`<${RecordLink} contract="trip" subject=${subject}>${vehicleName(record.terms.vehicle)}<//><span class="subline mono">${referenceOf(subject)}</span>`;
   const columns = [
     { title: t("movement.vehicle"), value: ({ record }) => vehicleName(record.terms.vehicle), cell: vehicle },
+    { title: t("request.reference"), value: ({ subject }) => referenceOf(subject), exportOnly: true },
     {
       title: t("declaration.status"),
       value: ({ record }) => stateName("trip", record.state),

@@ -50,6 +50,7 @@ export function troubleText({ trouble, alarm, state, adverse, masses_g, obstacle
 export const Vehicle = ({ trip }) => html`
   <${RecordLink} contract="escort" subject=${trip.mrn}><span class="nowrap">${vehicleName(trip.vehicle) || trip.mrn}</span><//>
   <span class="subline mono">${trip.mrn}</span>
+  ${trip.request && html`<span class="subline" data-reference title=${t("request.reference")}>№ ${trip.request}</span>`}
 `;
 
 export const TripStatus = ({ trip }) => html`
@@ -78,6 +79,7 @@ export const tripColumns = () => ({
     cell: (trip) => html`<${Vehicle} trip=${trip} />`,
   },
   mrn: { title: t("movement"), value: (trip) => trip.mrn, exportOnly: true },
+  request: { title: t("request.reference"), value: (trip) => trip.request, exportOnly: true },
   status: {
     title: t("declaration.status"),
     value: (trip) => [stateName("movement", trip.state), troubleText(trip)].filter(Boolean).join(": "),
@@ -110,6 +112,7 @@ export const matches = (trip, text) =>
     trip.vehicle,
     ...(trip.plates ?? []),
     trip.mrn,
+    trip.request ?? "",
     participantLabel(trip.carrier),
     ...trip.declarations,
   ]);

@@ -90,6 +90,8 @@ function Journey(/** @type {{ record: Movement }} */ { record }) {
     Boolean(record.summary.stopped_by) || record.summary.adverse.length > 0 || verdict?.in_order === "no";
   const hasSkipped = record.state === "discharged" && record.custody.authority !== record.destination;
   const { deadline_ms } = record.legs;
+  const { caller } = session.value;
+  const mayKnowReference = caller?.seesAll || caller?.id === record.carrier;
   const traits = [
     record.empty && t("field.empty"),
     record.manned && t("field.manned"),
@@ -98,6 +100,7 @@ function Journey(/** @type {{ record: Movement }} */ { record }) {
   const facts = [
     [t("movement.vehicle"), [vehicleName(record.vehicle), ...traits].filter(Boolean).join(" · ")],
     [t("field.trailer"), vehicleName(record.trailer)],
+    [t("request.reference"), mayKnowReference && record.request],
     [t("movement.route"), `${postName(record.exit_post)} → ${postName(record.entry_post)}`],
     [t("movement.containers"), record.containers.join(", ")],
     [

@@ -163,7 +163,7 @@ export function RecordPage({ contract, subject, caller, action, part }) {
 }
 
 /** Fetch the schema of a statement that creates a record, or null if the user may not sign one. */
-async function fetchBeginning(kind) {
+export async function fetchBeginning(kind) {
   const { possible } = await get(`v1/possible/${kind.split(".")[0]}`);
   const offer = possible.find((each) => each.kind === kind && !each.refused);
   return offer ? loadSchema(offer.schema) : null;

@@ -197,6 +197,7 @@ function Privileged({ rows, confirmed, onChange }) {
       <${Facts} columns items=${[
         [t("enrol.row"), row],
         [t("field.steps"), payload.steps?.map((each) => t(`value.steps.${each}`)).join(", ")],
+        [t("terminal.place"), payload.post],
         [t("keys.who"), html`<strong>${id}</strong><span class="subline">${payload.description}</span>`],
         [t("keys.roles"), html`<${Badge} tone="danger">${rolesOf(payload)}<//>`],
         [t("keys.ends"), zonedDateTime(payload.valid_until_ms) || t("keys.never")],

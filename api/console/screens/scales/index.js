@@ -31,6 +31,10 @@ function Entries({ view: { record }, caller, action }) {
       title: t(record.subject.includes("/") ? "field.tag" : "field.type"),
       value: shown(({ tag, type }) => tag || type || "—"),
     },
+    record.entries.some(({ carrier }) => carrier) && {
+      title: t("role.carrier"),
+      value: ({ carrier }) => carrier && participantName(carrier),
+    },
     { title: t("scales.signed_by"), cell: (each) => officers([each.proposed_by, each.attested_by, each.adopted_by]) },
   ];
   return html`<${Card} flush><${Table} plain label=${t("contract.equipment")} columns=${columns} rows=${record.entries} /><//>`;
@@ -61,7 +65,7 @@ const subjectOf = (_, { form }) =>
     : ledgerSubject("equipment", form.get("#plate"));
 
 // The second officer states the particulars from the weighing, so the form does not copy them from the proposal.
-const particulars = { tare_g: {}, tag: {}, type: {} };
+const particulars = { tare_g: {}, tag: {}, type: {}, carrier: {} };
 
 profiles.set("equipment", {
   title: (subject) => plainSubject("equipment", subject),

@@ -333,7 +333,8 @@ async def _queue_rows(
                 query = partial(last_movement_ms, gateway, row["subject"])
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
             if [each["events"][0] for each in row["tasks"] if each["mine"]] == ["free_trucks"]:
-                row["since_ms"] = await evaluate(gateway, partial(_doubted_since_ms, record))
+                doubted = partial(evaluate, gateway, partial(_doubted_since_ms, record))
+                row["since_ms"] = await gateway.reports.get(("doubted", row["key"]), 30, doubted)
             if row["contract"] == "registry" and (recalls := recalls_in(notes_of(record.notes), record.id)):
                 row["since_ms"] = recalls[-1].recorded_ms
             if {each["code"] for each in row["tasks"] if each["mine"]} == {"recall_adverse"}:
