@@ -58,7 +58,7 @@ def test_a_forgery_among_good_certificates_comes_first_and_opens_to_a_plain_reas
     [
         ({"index.csv": b""}, zipfile.ZIP_DEFLATED, "It has no certificates"),
         ({"MRN.crossing": GOOD, "missing.txt": b"26KZ1: gone"}, zipfile.ZIP_STORED, "are missing: 26KZ1: gone"),
-        ({"26KZ000000000000J0.crossing": GOOD}, zipfile.ZIP_DEFLATED, "It is not the certificate of the trip"),
+        ({"26KZ000000000000J0.crossing": GOOD}, zipfile.ZIP_DEFLATED, "It is not the certificate of the movement"),
         ({"MRN.crossing": bytes(5_000_000)}, zipfile.ZIP_DEFLATED, "too large"),
         ({"MRN.crossing": GOOD}, zipfile.ZIP_BZIP2, "compressed in an unusual way"),
     ],

@@ -52,7 +52,6 @@ def test_the_form_that_refuses_a_truck_asks_whether_the_lot_may_go_on(computers,
     page.click("[data-review]")
     expect(page.locator("[data-answer-lot]")).to_be_visible()
     expect(page.locator("[data-sign], .lot-question :checked")).to_have_count(0)
-    page.screenshot(path="/tmp/w/a/lot.png")
     page.locator("label.choice", has_text="The lot may go on").click()
     confirm(page)
 
