@@ -29,7 +29,7 @@ import { stateName, toneOf } from "./status.js";
 /**
  * @import { Statement } from "../core/outbox.js"
  *
- * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, warnings?: string[], doubts?: import("./lot-question.js").Doubt[], stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean, freed_trucks?: string[] }} TrialResult
+ * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, warnings?: string[], doubt_warnings?: string[], doubts?: import("./lot-question.js").Doubt[], stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean, freed_trucks?: string[] }} TrialResult
  * @typedef {{ results?: TrialResult[], isPending: boolean, maySign: boolean, hasChanged?: boolean }} Trial
  * @typedef {{ title?: string, lines: (string | false)[], isTrouble?: boolean }} Outlook
  */
@@ -222,4 +222,21 @@ export function Prediction({ statements, trial: { results, isPending, hasChanged
       ${!["accepted", "rejected"].includes(result) && html`<${Notice} tone="neutral">${t(`trial.${result}`)}<//>`}
     </div>
   `;
+}
+
+/**
+ * The prediction for a decision after which its lots may go on. If that is one record, the gateway tries them together.
+ * @param {{ statements: Statement[], freeings: Statement[], trial: Trial }} props
+ */
+export function PredictionWithFreeings({ statements, freeings, trial }) {
+  const all = [...statements, ...freeings];
+  const isOneRecord = all.every(({ subject }) => subject === all[0].subject);
+  const together = useTrial(isOneRecord ? all : []);
+  if (isOneRecord)
+    return html`<${Prediction} statements=${all} trial=${{ ...together, hasChanged: trial.hasChanged }} />`;
+  const results = trial.results?.map((each) => {
+    const isSettled = each.doubts?.length === freeings.length;
+    return { ...each, warnings: each.warnings?.filter((text) => !isSettled || !each.doubt_warnings?.includes(text)) };
+  });
+  return html`<${Prediction} statements=${statements} trial=${{ ...trial, results }} />`;
 }

@@ -19,7 +19,7 @@ import { Badge, Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./b
 import { Form, FormError } from "./form.js";
 import { useLotQuestions } from "./lot-question.js";
 import { InReview, KnownFiles, Payload } from "./payload.js";
-import { isRejected, Prediction, rejectionText, useTrial } from "./prediction.js";
+import { isRejected, Prediction, PredictionWithFreeings, rejectionText, useTrial } from "./prediction.js";
 
 /**
  * @import { Content } from "../core/html.js"
@@ -114,7 +114,7 @@ export function Review({
       <div class="review-foot">
         ${lacking.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.too_early", { versions: lacking.join(", ") })} <code>comity upgrade plan</code><//>`}
         ${companions.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.companions", { versions: companions.join(", ") })}<//>`}
-        ${statements.length > 0 && !isWithheld && html`<${Prediction} statements=${statements} trial=${trial} />`}
+        ${statements.length > 0 && !isWithheld && html`<${lots.freeings.length ? PredictionWithFreeings : Prediction} key=${JSON.stringify(lots.freeings)} statements=${statements} freeings=${lots.freeings} trial=${trial} />`}
         <${ErrorNotice} error=${error} />
         <div class="actions">
           ${!lots.isAnswered && html`<${Button} variant="primary" data-answer-lot onClick=${focusLotQuestion}>${t("lot.answer_first")}<//>`}

@@ -167,7 +167,7 @@ function Certificates({ query }) {
 function affectedTrips({ record }, before) {
   if (!["suspended", "withdrawn"].includes(record.state) || record.state === before?.state) return [];
   const { write_offs: uses, used, mrn } = record;
-  const line = (key, mrns) => mrns.length > 0 && t(key, { trips: [...new Set(mrns)].join(", ") });
+  const line = (key, mrns) => mrns.length > 0 && t(key, { mrns: [...new Set(mrns)].join(", ") });
   const mrnsOf = (isUnderWay) => uses.filter(({ under_way }) => under_way === isUnderWay).map((each) => each.mrn);
   return [
     line("certificate.affects.under_way", mrnsOf(true)),
