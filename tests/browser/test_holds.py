@@ -41,6 +41,7 @@ def enter(page, post, who, address):
         route.fulfill(status=answer.status_code, body=answer.content, content_type=answer.headers.get("content-type"))
 
     page.route("**/v1/**", forward)
+    page.route("**/v1/events?*", lambda route: route.abort())  # `forward` would wait for the stream's end
     page.route(
         "**/v1/lanes/photos/*", lambda route: route.fulfill(body=lane_photo("新G52317"), content_type="image/jpeg")
     )
