@@ -51,7 +51,7 @@ class Prediction:
     observed: tuple[Any, Any] | None = None
     failure: ContainedError | None = None
     warnings: tuple[str, ...] = ()
-    freeing: Freeing = _NO_FREEING  # of the export, after a decision on its imports
+    freeing: Freeing = _NO_FREEING  # of the export, after a decision on its imports or a note
 
 
 class _WatchedWorkingSet(RevertibleWorkingSet):
@@ -90,7 +90,8 @@ class _Trial(BlockExecution):
         work = work_of(name, record, self._working) if name in LISTINGS else None
         warnings = tuple(dict.fromkeys(signing_warnings(self._working, statement, before, record)))
         agreed = self._countersign(statement, record) if is_last else None
-        freeing = load_freeing(self._working, statement.sub) if decides_on_imports(statement.kind) else _NO_FREEING
+        has_freeing = decides_on_imports(statement.kind) or statement.kind == "declaration.note"
+        freeing = load_freeing(self._working, statement.sub) if has_freeing else _NO_FREEING
         return Prediction(outcome, None, consulted, record, work, before, agreed, warnings=warnings, freeing=freeing)
 
     def _refuse_or_execute(self, statement: Statement, refusal: Fault | None) -> Outcome:

@@ -369,6 +369,18 @@ def test_a_person_lifts_a_recalls_hold_and_leaves_a_colleagues_signed_one(site, 
     assert site.ledger.movement(mrn).state == "held"
 
 
+def test_a_person_lifts_one_of_two_signed_holds_and_the_ledger_keeps_the_stop(site, monkeypatch):
+    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
+    mrn = site.ledger.trip(site.ledger.declare(), "started")
+    for note in ("Permit", "Court order"):
+        site.gateway.submit(site.gateway.sign("incident", mrn, code="customs_hold", note=note))
+
+    movement(site, "resume", mrn, input="y\ny\nn\nPermit arrived\ny\n")
+
+    assert [hold["reason"] for hold in listed(site)["trucks"][0]["holds"]] == ["Court order"]
+    assert site.ledger.movement(mrn).state == "held"
+
+
 def test_two_alarms_on_one_trip_are_separate_choices(site, mrn):
     site.ledger.do("read", GATE, mrn, {"found": ["alarm of scanner"]})
     site.gateway.gateway.lane_board.holds.place_for_alarm("2", [mrn], KZ, "Co-60")

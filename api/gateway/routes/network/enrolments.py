@@ -45,7 +45,7 @@ class EnrolmentRequest(BaseModel):
     key: Annotated[str, Field(max_length=8192, pattern=r"^(?:[0-9a-f]{2})+$")]
     roles: Annotated[list[str], Field(min_length=1, max_length=len(ROLES))]
     description: Annotated[str | None, Field(max_length=500)] = None
-    repeat: bool = Field(False, description="It only keeps an earlier request alive, unless that was `declined`.")
+    repeat: bool = Field(False, description="Only keep an earlier request alive. The answer has `declined`.")
 
 
 _REQUEST = {
@@ -74,7 +74,7 @@ _LISTED = {**_REQUEST, "thumbprint": _THUMBPRINT, "since_ms": 1_795_312_800_123,
         }
     },
     responses={
-        200: example({"thumbprint": _THUMBPRINT, "declined": False}),
+        200: example({"thumbprint": _THUMBPRINT}),
         **problems("bad_request", "bad_identifier", "too_large", "body_too_slow", "overloaded", "storage_unavailable"),
     },
 )
@@ -98,7 +98,8 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
     roles = tuple(dict.fromkeys(requested.roles))
     store = gateway.asking.repeat if requested.repeat else gateway.asking.ask
     is_waiting = await in_storage_thread(store, requested.participant, key, roles, requested.description, address)
-    return json_response({"thumbprint": key.kid.hex(), "declined": is_waiting is False}, 200, NO_STORE)
+    declined = {"declined": not is_waiting} if requested.repeat else {}
+    return json_response({"thumbprint": key.kid.hex(), **declined}, 200, NO_STORE)
 
 
 @router.get(

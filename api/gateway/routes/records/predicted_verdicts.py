@@ -33,8 +33,12 @@ class PredictedVerdict(Model):
 
 
 def is_decision_on_imports(statements: Sequence[Statement]) -> bool:
-    """Such statements change one export's record and its freeing, and nothing else that a verdict rests on."""
-    are_imports = all(decides_on_imports(each.kind) for each in statements)
+    """Such statements change one export's record and its freeing, and nothing else that a verdict rests on.
+
+    Remarks may follow them, such as that goods stay refused.
+    """
+    deciding = [each for each in statements if (each.kind, each.payload.get("kind")) != ("declaration.note", "remark")]
+    are_imports = bool(deciding) and all(decides_on_imports(each.kind) for each in deciding)
     return are_imports and len({each.sub for each in statements}) == 1
 
 
