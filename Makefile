@@ -199,7 +199,7 @@ AS_TESTED := --constraint requirements/dev.txt
 lock: setup
 	$(LOCK) --extra dev pyproject.toml -o requirements/dev.txt
 	$(LOCK) $(AS_TESTED) --extra node --extra gateway pyproject.toml -o requirements/node.txt
-	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) --extra node --extra gateway --extra certificate pyproject.toml - -o requirements/demo.txt
+	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) --extra node --extra gateway pyproject.toml - -o requirements/demo.txt
 	echo 'uv>=0.11' | $(LOCK) $(AS_TESTED) - -o requirements/uv.txt
 	$(LOCK) $(AS_TESTED) $(IMAGE_EXTRAS:%=--extra %) pyproject.toml -o requirements/image.txt
 	echo 'pip>=25' | $(LOCK) $(AS_TESTED) $(BUNDLE_EXTRAS:%=--extra %) pyproject.toml - -o requirements/bundle.txt

@@ -116,7 +116,7 @@ def new_terminal_gap(working: WorkingSet, state: StateView, statement: Statement
     corridor = corridor_in_state(state.get)
     if record is None:
         gap = terminal_gap(statement.sub, signer.authority, payload, corridor) if kind == _ENROL else None
-        return None if gap is None else (Outcome.PAYLOAD_FIELD_MISSING, EXPLANATIONS[gap])
+        return None if gap is None else (_outcome_of(gap), EXPLANATIONS[gap])
     # A terminal that is incomplete already is repaired one statement at a time.
     if kind == _ENROL or record.authority != signer.authority or gap_of(record, corridor):
         return None
@@ -124,7 +124,11 @@ def new_terminal_gap(working: WorkingSet, state: StateView, statement: Statement
     gap = terminal_gap(record.id, record.authority, _fields_of(record) | {changed: payload.get(changed)}, corridor)
     if gap is None:
         return None
-    return Outcome.PAYLOAD_FIELD_MISSING, EXPLANATIONS[gap] if TERMINAL in record.roles else _NEW_TERMINAL_BY_ROLE
+    return _outcome_of(gap), EXPLANATIONS[gap] if TERMINAL in record.roles else _NEW_TERMINAL_BY_ROLE
+
+
+def _outcome_of(gap: Gap) -> Outcome:
+    return Outcome.PAYLOAD_IDENTIFIER_INVALID if gap is Gap.CUSTOMS_ID else Outcome.PAYLOAD_FIELD_MISSING
 
 
 def is_valid_payload(statement: Statement) -> bool:

@@ -12,7 +12,6 @@ from typing import Any
 
 from comity._api.client.errors import ClientError, RejectedStatement
 from comity._api.client.sdk.blocking_connection import Connection, connect
-from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.kinds import BY_AGENCY
@@ -21,13 +20,12 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.keys.loader import private_key
 from comity._ledger.paths import descendants, exists, is_dir, is_file
 from comity._nodes.config import ConfigError
-from comity._nodes.config.founding_parameters import with_recommended_values
 from comity._nodes.contexts import Context, ContextFolder
-from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
-from comity._nodes.demo.authoring.scenario_file import load_scenario
+from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.contexts import first_of_each_role
+from comity._nodes.demo.founding import found_network, pilot_scenario
 from comity._nodes.setup.provisioning.node_folders import write_new
-from comity._nodes.setup.provisioning.rehearsal_network import Network, contracts_of, document_statements, init_network
+from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements
 
 # Only a trial has this file, so the registrars of a real network cannot be made to grant every request by mistake.
 _SIDES = "trial.cbor"
@@ -42,19 +40,10 @@ def create_trial(directory: Path, owner: int) -> None:
     if exists(unfinished) or not any(is_file(each) for each in descendants(directory)):
         directory.mkdir(parents=True, exist_ok=True)
         unfinished.touch()
-        scenario = load_scenario(shipped_scenario())
-        chosen = {**scenario.parameters, "corridor": pilot_corridor().text()}
+        scenario = pilot_scenario()
         with TemporaryDirectory() as draft:
-            network = init_network(
-                draft,
-                origin=scenario.origin,
-                authorities=[(each.name, each.country) for each in scenario.authorities],
-                parameters=with_recommended_values(chosen, contracts_of(scenario.contracts)),
-                host="{name}",
-                plaintext=True,  # compose.yaml publishes the gateways only on loopback
-                base_port=7000,
-                documents=True,
-            )
+            # compose.yaml publishes the gateways only on loopback, so they need no TLS.
+            network = found_network(draft, scenario, host="{name}", plaintext=True, base_port=7000)
             _write_registrars(network, _write_contexts(network, scenario))
             for path in descendants(network.directory):
                 target = directory / path.relative_to(network.directory)

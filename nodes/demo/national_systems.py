@@ -15,6 +15,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from comity._ledger.paths import matching
+from comity._nodes.demo.customs_numbers import declaration_number
 
 _SAMPLES = Path(__file__).parent / "scenarios" / "national"
 _BEIJING = datetime.timezone(datetime.timedelta(hours=8))
@@ -181,7 +182,7 @@ class ChineseSystem(NationalSystem):
     def _receipts(self, reference: str, serial: int, *, is_import: bool) -> list[str]:
         now = datetime.datetime.now(_BEIJING)
         own = f"{'I' if is_import else 'E'}{now.year}{serial:013}"
-        number = f"9405{now.year}{int(is_import)}{serial:09}"
+        number = declaration_number("CN", serial, now, is_import=is_import)
         receipts = [_xml("DecImportResponse", ResponseCode="0", ClientSeqNo=reference, SeqNo=own)]
         for seconds, code in enumerate("LP"):
             notice = f"{now + datetime.timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%S}"

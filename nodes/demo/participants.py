@@ -3,17 +3,22 @@
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping
+from datetime import UTC, datetime
+from functools import partial
+from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
 from comity._api.client.http import AsyncClient, NotCopied, NotFound
 from comity._api.client.sdk.connection import AsyncConnection, connect_async
 from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
-from comity._ledger.algorithms import PrivateKey
+from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.paths import exists
 from comity._nodes.demo.checks.archive import CommandResult, run_comity
+from comity._nodes.demo.customs_numbers import declaration_number
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.steps import CheckFailed, require
+from comity._nodes.setup.provisioning.rehearsal_network import document_statements
 
 _PATIENCE_S: Final = 60.0
 _POLL_S: Final = 0.2
@@ -43,6 +48,7 @@ class Participants:
         self.keys = keys
         self._work = work
         self._connections: dict[str, AsyncConnection] = {}
+        self._serials = count(1)
 
     def side_of(self, who: str) -> str:
         namespace, sides = who.partition("/")[0], self.running.network.authorities
@@ -66,12 +72,51 @@ class Participants:
         """Sign a statement, wait until it is final, and return its id."""
         return (await self.connection(who).submit(kind, subject, payload)).statement.id_hex
 
-    async def require_steps(self) -> None:
-        """Sign what a new network needs before its first terminal."""
+    async def enrol(self, enrolments: Mapping[str, Mapping[str, Any]]) -> None:
+        """Sign what a new network needs, and enrol these participants, each with a new key unless it has one."""
         registrars = (f"{side.name}/registrar" for side in self.running.network.authorities)
         await asyncio.gather(
             *(self.submit(each, "registry.require_steps", each, STEPS_REQUIRED) for each in registrars)
         )
+        statements = list(document_statements(self.running.network))
+        for name, enrolment in enrolments.items():
+            key = self.keys.setdefault(name, PrivateKey.generate(EDDSA)).public.cose_key
+            statements.append((self.side_of(name), "registry.enrol", name, {**enrolment, "key": key}))
+        await asyncio.gather(
+            *(self.submit(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
+        )
+
+    async def attest(self, vehicle: str, tare_g: int, carrier: str) -> None:
+        """Have two officers of the carrier's side attest a vehicle, and the other side adopt the entry."""
+        home = self.side_of(carrier)
+        [partner] = (side.name for side in self.running.network.authorities if side.name != home)
+        for officer, event in (("officer", "register"), ("second-officer", "attest")):
+            await self.submit(
+                f"{home}/{officer}", f"equipment.{event}", vehicle, {"tare_g": tare_g, "carrier": carrier}
+            )
+        await self.submit(f"{partner}/officer", "equipment.adopt", vehicle, {"tare_g": tare_g})
+
+    def national_number(self, side: str, *, is_import: bool = False) -> str:
+        """Return a customs number that has not been used."""
+        [country] = (each.country for each in self.running.network.authorities if each.name == side)
+        return declaration_number(country, next(self._serials), datetime.now(UTC), is_import=is_import)
+
+    async def accept(self, customs: str, ucr: str) -> None:
+        await self.submit(customs, "declaration.register", ucr)
+        await self.submit(customs, "declaration.accept", ucr, {"number": self.national_number(self.side_of(customs))})
+
+    async def release_and_recognise(self, home: str, partner: str, ucr: str, recognition: Mapping[str, Any]) -> None:
+        """Take a lodged declaration to its recognition, as these two signers of customs."""
+        await self.accept(home, ucr)
+        await self.submit(home, "declaration.release", ucr, {"version": 1})
+        number = self.national_number(self.side_of(partner), is_import=True)
+        await self.submit(partner, "declaration.recognise", ucr, {**recognition, "number": number})
+
+    async def planned_mrn(self, carrier: str, reference: str) -> str:
+        """Wait until a connector has planned a carrier's request."""
+        ask = partial(self.client(carrier).record, "trip", reference)
+        request = await eventually(f"a plan for {reference}", ask, lambda found: found["record"]["mrn"])
+        return str(request["record"]["mrn"])
 
     async def command(self, who: str, *arguments: str, gateway_option: str = "--gateway") -> CommandResult:
         """Run `comity` as a participant. It must succeed."""

@@ -50,7 +50,7 @@ async def carry_lot(traffic: TrafficGenerator, lot: Declaration) -> None:
         trip.mass_g = crossing.share_g
         (trip.container,) = crossing.containers
         await trip.plan()
-        await trip.drive_to_discharge()
+        await trip.drive_until("discharged")
     home = scenario.authority(lot.home)
     partner = scenario.partner(lot.home)
     await traffic.submit(home.system, home.name, "declaration.clear", lot.ucr, {})

@@ -44,6 +44,7 @@ from comity._nodes.demo.endings import (
     on_closed_output,
 )
 from comity._nodes.demo.farm_goods.run import FARM_GOODS, check_farm_goods, farm_goods_scenario, run_farm_goods
+from comity._nodes.demo.founding import pilot_scenario
 from comity._nodes.demo.lanes.run import LANES, check_lanes, lanes_scenario, run_lanes
 from comity._nodes.demo.middle_corridor.run import (
     MIDDLE_CORRIDOR,
@@ -152,7 +153,7 @@ def _scenario(options: DemoOptions) -> Scenario:
         if options.trucks is not None:
             raise _InvalidOptions(f"--trucks does not work with {options.scenario}")
         return program.scenario()
-    scenario = load_scenario(_scenario_file(options.scenario))
+    scenario = pilot_scenario() if options.scenario is None else load_scenario(_scenario_file(options.scenario))
     if options.trucks is not None and not 1 <= options.trucks <= TRUCKS_MAX:
         raise _InvalidOptions(f"--trucks: expected 1 to {TRUCKS_MAX}, got {options.trucks}")
     trucks = options.trucks
@@ -172,10 +173,8 @@ def _program(options: DemoOptions) -> _Program | None:
     return None if options.scenario is None or is_file(options.scenario) else _PROGRAMS.get(str(options.scenario))
 
 
-def _scenario_file(named: Path | None) -> Path:
+def _scenario_file(named: Path) -> Path:
     """Resolve a scenario argument: a file, or the name of an installed scenario."""
-    if named is None:
-        return shipped_scenario()
     name = "border-day" if str(named) == "everything" else str(named)
     return shipped_scenario(name) if name in SHIPPED and not exists(named) else named
 

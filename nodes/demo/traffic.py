@@ -23,7 +23,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from comity._api.client.http import AsyncClient, ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity._api.client.sender.commands import send_through_outages
-from comity._contracts.kernel.identifiers import iso6346_check_digit
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.cbor import Value
 from comity._ledger.statement import Statement, sign_statement
@@ -31,6 +30,8 @@ from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.authoring.lots import one_load
 from comity._nodes.demo.authoring.scenario import Authority, Declaration, Post, Route, Scenario, Seal, Truck
 from comity._nodes.demo.authoring.story import MINUTE_S, new_seal, positions_along
+from comity._nodes.demo.customs_numbers import declaration_number, movement_number, with_check_digit
+from comity._nodes.demo.driver import Driver, TripEnded
 from comity._nodes.demo.pictures import hash_of, picture, upload_photo
 
 if TYPE_CHECKING:
@@ -81,10 +82,6 @@ class TrafficCounts:
     crossed: int = 0
     waiting: int = 0  # currently waiting for an officer
     trouble: str = ""
-
-
-class TripEnded(Exception):
-    """A visitor's decision ended the trip early."""
 
 
 def trucks_in_turn(scenario: Scenario) -> list[Truck]:
@@ -281,7 +278,7 @@ class TrafficGenerator:
 
 
 @dataclass
-class Trip:
+class Trip(Driver):
     """One truck's trip from declaration to discharge. `turn` selects the incident on the way."""
 
     traffic: TrafficGenerator
@@ -308,10 +305,8 @@ class Trip:
         country = self.home.country
         # This prefix is the same in every year: a kept network recognises its own trips by it.
         self.ucr = f"{country}26-{self.goods.goods[0].description.split(',')[0].upper().split()[0]}-{self.number}"
-        stem = f"{self._today():%y}{country}{self.number:012}J"
-        self.mrn = f"{stem}{iso6346_check_digit(stem)}"
-        box = f"{country}GU{self.number % 1_000_000:06}"
-        self.container = f"{box}{iso6346_check_digit(box)}"
+        self.mrn = movement_number(country, self.number, self._today())
+        self.container = with_check_digit(f"{country}GU{self.number % 1_000_000:06}")
         self.mass_g = self.goods.gross_mass_g - self.number % 9 * 20_000
 
     # --- signers
@@ -328,6 +323,19 @@ class Trip:
         terminal = self.traffic.scenario.terminal(post.name, instrument).id
         await self.traffic.photographed(name, terminal, post.authority, f"escort.{event}", self.mrn, payload)
 
+    async def _sign(self, event: str, payload: Mapping[str, Any], photo: str = "") -> None:
+        post = self.enters if event in ("accept", "arrive", "read", "unload") else self.leaves
+        yard = self.traffic.scenario.yard(post.name, self.truck.carrier) if event == "load" else None
+        instrument = "gate" if event in ("seal", "reach_border", "arrive") else "weighbridge"
+        if event in ("start", "unload"):
+            await self.customs(self.traffic.scenario.authority(post.authority), f"escort.{event}", self.mrn, payload)
+        elif yard is not None and yard.place in (await self._record())["route"]:  # a person's plan may name no yard
+            await self.traffic.submit(yard.id, post.authority, "escort.load", self.mrn, payload)
+        elif photo:
+            await self.camera(post, instrument, event, payload, photo)
+        else:
+            await self.terminal(post, instrument, event, payload)
+
     # --- the trip
 
     async def take(self) -> None:
@@ -337,32 +345,24 @@ class Trip:
         await self.go_on()
 
     async def go_on(self) -> None:
-        await self.drive_to_discharge()
+        await self.drive_until("discharged")
         await self._confirm_exit()
 
-    async def drive_to_discharge(self) -> None:
-        """Drive the movement from its current state to discharge, adapting to visitors' actions."""
-        steps: dict[str, Callable[[], Awaitable[None]]] = {
-            "planned": self.load,
-            "loaded": self.seal,
-            "sealed": self.start,
+    def _steps(self) -> dict[str, Callable[[], Awaitable[None]]]:
+        return super()._steps() | {
             "started": self._to_the_border,
-            "at_border": self.offer,
             "offered": self._answered,
             "disputed": self._settle,
             "handed_over": self._to_the_destination,
-            "arrived": self.unload,
             "held": self.until_resumed,
         }
-        while (state := (await self._record())["state"]) != "discharged":
-            if state not in steps:
-                raise TripEnded(state)
-            try:
-                await steps[state]()
-            except RejectedStatement as error:
-                # A visitor acted first: reload the state.
-                if error.outcome not in ("movement_transition_not_allowed", "finding_not_open"):
-                    raise
+
+    @property
+    def has_connectors(self) -> bool:
+        return self.traffic._has_routine
+
+    async def _is_taken_by_connector(self, state: str) -> bool:
+        return await self._is_taken_as_routine("movements", self.home if state == "sealed" else self.partner, state)
 
     async def _confirm_exit(self) -> None:
         if await self._is_taken_as_routine("declarations", self.home, "released"):
@@ -389,10 +389,7 @@ class Trip:
         return datetime.datetime.fromtimestamp(self.traffic.now_s(), datetime.UTC).date()
 
     def national_number(self, authority: Authority) -> str:
-        today = self._today()
-        if authority.country == "KZ":
-            return f"51804/{today:%d%m%y}/{self.number % 10_000_000:07}"
-        return f"9405{today.year}{int(authority is self.partner)}{self.number % 1_000_000_000:09}"[:18]
+        return declaration_number(authority.country, self.number, self._today(), is_import=authority is self.partner)
 
     async def declare(self) -> None:
         template, home, partner = self.goods, self.home, self.partner
@@ -466,24 +463,11 @@ class Trip:
         ]
         return [self.leaves.place, *bends, self.enters.place]
 
-    async def load(self) -> None:
-        load = {"containers": [self.container], "mass_g": self.mass_g}
-        if self.tare_g:
-            load |= {"mass_g": self.mass_g + self.tare_g, "tare_g": self.tare_g}
-        # A plan that a person has made may name no yard.
-        yard = self.traffic.scenario.yard(self.leaves.name, self.truck.carrier)
-        if yard is not None and yard.place in (await self._record())["route"]:
-            await self.traffic.submit(yard.id, self.leaves.authority, "escort.load", self.mrn, load)
-        else:
-            await self.terminal(self.leaves, "weighbridge", "load", load)
+    def _containers(self) -> list[str]:
+        return [self.container]
 
-    async def seal(self) -> None:
-        seals = [new_seal(self._seal(each, self.container if each == 0 else None)) for each in range(2)]
-        await self.camera(self.leaves, "gate", "seal", {"seals": seals}, "seal")
-
-    async def start(self) -> None:
-        if not await self._is_taken_as_routine("movements", self.home, "sealed"):
-            await self.customs(self.home, "escort.start", self.mrn, {})
+    def _new_seals(self) -> list[Value]:
+        return [new_seal(self._seal(each, self.container if each == 0 else None)) for each in range(2)]
 
     def _receiver(self) -> str:
         scenario = self.traffic.scenario
@@ -527,7 +511,7 @@ class Trip:
         if self.traffic.through_lane is not None:
             await self.offer()
         elif reported["gate_ms"] is None:
-            await self.camera(self.leaves, "gate", "reach_border", {}, "gate")
+            await super().reach_border()
 
     async def _report_border_arrival(self, speaking: TruckStatePublisher) -> None:
         """Report the border until the ledger records it; the movement may be stopped meanwhile."""
@@ -542,7 +526,7 @@ class Trip:
         count = self.traffic.pace.positions
         for point in positions_along(self.route.points, count)[count // 2 :]:
             await self.drive(self.partner, point)
-        await self.terminal(self.enters, "gate", "arrive", {})
+        await self.arrive()
 
     async def break_seal(self) -> None:
         broken = {"code": "01", "seal": self._seal(1, None).number}
@@ -577,9 +561,8 @@ class Trip:
     async def offer(self) -> None:
         if self.traffic.through_lane is not None:
             await self.traffic.through_lane(self, "offer")
-            return
-        offer = await self._weighing()
-        await self.camera(self.leaves, "weighbridge", "offer", offer, "gate")
+        else:
+            await super().offer()
 
     async def _answered(self) -> None:
         pace = self.traffic.pace
@@ -589,13 +572,12 @@ class Trip:
     async def answer(self) -> None:
         if self.traffic.through_lane is not None:
             await self.traffic.through_lane(self, "accept")
-            return
-        answer = await self._weighing()
-        if self.turn != DIFFERS:
-            await self.terminal(self.enters, "weighbridge", "accept", answer)
-            return
-        answer["mass_g"] -= self.mass_g - int(self.mass_g * DISPUTED_MASS_SHARE)
-        await self.camera(self.enters, "weighbridge", "accept", answer, "gate")
+        elif self.turn != DIFFERS:
+            await super().answer()
+        else:
+            answer = await self._weighing()
+            answer["mass_g"] -= self.mass_g - int(self.mass_g * DISPUTED_MASS_SHARE)
+            await self._sign("accept", answer, "gate")
 
     async def _settle(self) -> None:
         """Resolve a dispute. A side without visitors decides quickly, so that the other side's visitor can act."""
@@ -630,17 +612,11 @@ class Trip:
         await self.traffic.submit(side.officer, side.name, kind, self.mrn, {**terms, "reason": "checked"})
 
     async def unload(self) -> None:
-        unload = {"as_declared": True, "seals": (await self._weighing())["seals"]}
         findings = (await self._record()).get("finding_details", ())
         if any((each["kind"], each["verdict"]) == ("mass", "confirmed") for each in findings):
-            await self._unload_with_difference(unload | {"as_declared": False})
-            return
-        if self.traffic._has_routine and not findings:
-            # The connector records an unloading only if the empty truck was weighed too.
-            tare = {"tare_g": tare_g} if (tare_g := (await self._record()).get("tare_g")) else {}
-            await self.terminal(self.enters, "weighbridge", "read", await self._weighing() | tare)
-        if not await self._is_taken_as_routine("movements", self.partner, "arrived"):
-            await self.customs(self.partner, "escort.unload", self.mrn, unload)
+            await self._unload_with_difference({"as_declared": False, "seals": (await self._weighing())["seals"]})
+        else:
+            await super().unload()
 
     async def _unload_with_difference(self, unload: Mapping[str, Any]) -> None:
         """Goods that are not as declared raise a finding, which an officer answers before the discharge."""
@@ -652,12 +628,6 @@ class Trip:
             await sign("escort.answer", self.mrn, {"findings": numbers, "verdict": "confirmed", **reason})
         if (await self._record())["state"] != "discharged":
             await sign("escort.discharge", self.mrn, reason)
-
-    async def _weighing(self) -> dict[str, Any]:
-        """Return a reading with the seals and the tare on record, because a visitor may have loaded or resealed."""
-        record = await self._record()
-        seals = [{"id": seal["id"], "state": "intact"} for seal in record["seals"] if seal["state"] == "intact"]
-        return {"seals": seals, "mass_g": self.mass_g + (record.get("tare_g") or 0)}
 
     # --- waiting for visitors
 

@@ -11,7 +11,7 @@ import tempfile
 import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import Any, Final, cast
@@ -25,11 +25,10 @@ from comity._api.documents.attachments.kinds import ENVELOPE
 from comity._api.protocol.required_versions import refusal_text, versions_in_force
 from comity._api.protocol.tokens import sign_token
 from comity._api.runtime.http_clients import remote_client
-from comity._contracts.corridors.in_force import corridor_of, pilot_corridor
+from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.official_documents.kinds import BY_AGENCY
-from comity._contracts.queries.dwell import post_code
 from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
 from comity._contracts.registry.record import MAX_KEYS
 from comity._ledger.algorithms import PrivateKey
@@ -37,7 +36,7 @@ from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._ledger.paths import exists
 from comity._ledger.tlog.entry import Genesis, parse_entry
-from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS
 from comity._nodes.demo.announcements import advice_on_commands, interfaces, report_ended_servers
 from comity._nodes.demo.authoring.own_corridor import OWN_ORIGIN, on_corridor, usual_authorities
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
@@ -46,6 +45,7 @@ from comity._nodes.demo.clerks import Clerks, is_left_to_routine
 from comity._nodes.demo.contexts import key_file, write_contexts
 from comity._nodes.demo.dashboard import Dashboard
 from comity._nodes.demo.endings import ending_signals, on_closed_output
+from comity._nodes.demo.founding import found_network, pilot_scenario
 from comity._nodes.demo.history import DAY_S, RecordedTraffic
 from comity._nodes.demo.mixed_fleet import attest_fleet, with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
@@ -59,9 +59,7 @@ from comity._nodes.demo.traffic import TrafficCounts, TrafficGenerator, TrafficT
 from comity._nodes.setup.provisioning.node_folders import write_new
 from comity._nodes.setup.provisioning.rehearsal_network import (
     Network,
-    contracts_of,
     document_statements,
-    init_network,
     load_network,
 )
 
@@ -142,7 +140,7 @@ async def demonstration(
     history_days = history_days if is_new and scenario.routes else 0
     _routine = _routine if scenario.routes else None
     if _routine is not None:
-        scenario = replace(scenario, parameters={**scenario.parameters, "corridor": pilot_corridor().text()})
+        scenario = pilot_scenario()
     network = _network(root, scenario, history_days, validators)
     if _routine is not None:
         scenario = with_mixed_fleet(scenario)
@@ -385,29 +383,8 @@ def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: 
     folder = root / "network"
     if exists(folder):
         return load_network(folder)
-    network = init_network(
-        folder,
-        origin=scenario.origin,
-        authorities=[(each.name, each.country) for each in scenario.authorities],
-        validators_per_authority=validators,
-        parameters=with_recommended_values(scenario.parameters, contracts_of(scenario.contracts)),
-        documents=True,
-        time_ms=int(time.time() - history_days * DAY_S) * 1000,
-    )
-    for gateway in network.gateways:
-        with gateway.config.open("a") as config:
-            config.write(_map_settings(scenario))
-    return network
-
-
-def _map_settings(scenario: Scenario) -> str:
-    """Return the part of a gateway's configuration that puts each post where its routes begin."""
-    starts = {post_code(scenario.posts[each.departure].place): each.points[0] for each in scenario.routes.values()}
-    return "".join(
-        f'\n[[map.places]]\ncode = "{code}"\n'
-        f"latitude = {point.latitude_udeg / 1e6}\nlongitude = {point.longitude_udeg / 1e6}\n"
-        for code, point in starts.items()
-    )
+    time_ms = int(time.time() - history_days * DAY_S) * 1000
+    return found_network(folder, scenario, validators_per_authority=validators, time_ms=time_ms)
 
 
 def _keys(root: Path, network: Network, scenario: Scenario) -> dict[str, PrivateKey]:
@@ -477,8 +454,8 @@ async def _enrol_visitors(
                 reply = await http.get(path, headers={"authorization": f"Bearer {token}"})
             except httpx.HTTPError:
                 return {}
-            found: dict[str, Any] = reply.json() if reply.status_code == 200 else {}
-            return found
+            answer: dict[str, Any] = reply.json() if reply.status_code == 200 else {}
+            return answer
 
         # A returning visitor is already enrolled with this key.
         path = "/v1/participants"

@@ -5,6 +5,7 @@ what the reader has made of it with what the file states.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import chain
 from pathlib import Path
@@ -19,6 +20,7 @@ from comity._nodes.config.table import parse_address, read_config
 from comity._nodes.setup.installation import programs
 from comity._nodes.setup.installation.gateways import unsafe_settings
 from comity._nodes.setup.installation.history import ADOPTED
+from comity._nodes.setup.installation.plan import Planner
 from comity._nodes.setup.installation.settings import fault_in, merged_file, reader_of, with_defaults
 from comity._nodes.setup.outdated_settings import outdated_gateway_settings
 from comity._nodes.setup.upgrade_plan import SettingChange
@@ -86,6 +88,9 @@ def _installation(path: Path, origin: str) -> Iterator[SettingChange]:
     for program in site.programs:
         for kind in (each for each in _KINDS if each.stem == program.stem and each.advise):
             yield from _installed_program(site, program, kind, origin, f"{path}: {program.kind}.{program.name}")
+    if site.is_founded:
+        with suppress(ConfigError):  # what this release refuses has been named above
+            yield from (SettingChange(str(path), f"{text}.") for text in Planner(site, None).concerns())
 
 
 def _read_lane(file: Path) -> LaneConfig:

@@ -161,11 +161,11 @@ def steps(monkeypatch, people):
         files = [consignment.file(demo, suffix) for suffix in ("-1.crossing", "-1.json")]
         consignment.onward_ucr = await people.meanwhile(people.lodge, west, *files)
         taken.append("lodged")
-        return await west.release(consignment.onward_ucr, consignment.serial)
+        return await west.release(consignment.onward_ucr)
 
     async def check(west, whole, short):
         found = await check_queues(west, whole, short)
-        await people.meanwhile(people.answer, west, short.onward_ucr, short.onward_mrn)
+        await people.meanwhile(people.answer, west, short.onward_ucr, short.second_leg.mrn)
         taken.append("answered")
         return found
 

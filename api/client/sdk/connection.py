@@ -54,6 +54,7 @@ import math
 import os
 import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, Literal, Self, cast
@@ -194,6 +195,7 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
     ) -> None:
         self.participant = identity.participant
         self._identity = identity
+        self._has_compared_authority = False
         self._links = client if callable(client) else lambda: [client]
         self._settings = settings or Settings(None, timeout_s, PATIENCE_S, None)
         self._by_process = {os.getpid(): Delivery(self._links(), identity, self._settings, AsyncRuntime())}
@@ -314,11 +316,28 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
             refuse_unsealed(statement)
         return statement
 
+    async def _compare_authority(self, deadline_s: float) -> None:
+        """Another side's gateway would record a statement, and then refuse to show its result."""
+        expected = self._identity.authority
+        with suppress(ClientError):
+            status = await self._ask(
+                lambda client: client.status(), min(deadline_s, self._delivery.runtime.now_s() + 2)
+            )
+            if status["authority"] != expected:
+                raise Misuse(
+                    f"this is a gateway of {status['authority']}, but you connect as a participant of {expected}: "
+                    f"use your own authority's gateway and trust file, or give authority={status['authority']!r}"
+                )
+        self._has_compared_authority = True
+
     async def submit(
         self, kind: str, subject: str, payload: Payload | None = None, *, idempotency_key: str | None = None
     ) -> Result[Any]:
         """Sign and send a statement of any kind. The methods of the handles do this, with typed arguments."""
         deadline_s = self._delivery.deadline_s()
+        # A movement's step is urgent, and must reach the outbox even if no gateway answers.
+        if not self._has_compared_authority and not kind.startswith("escort."):
+            await self._compare_authority(deadline_s)
         if plans.needs_defaults(kind, payload or {}):
             payload = await self._with_client(
                 partial(plans.completed_plan, self.participant, payload or {}), deadline_s

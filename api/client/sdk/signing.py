@@ -135,6 +135,7 @@ class Identity:
             raise Misuse("trust: expected a trust file, such as kz-kgd.trust, got a policy, which names no ledger")
         file = parse_trust_file(data)
         self.genesis_sha256 = genesis_sha256_of(file.genesis.encode())
+        self.authority = authority or file.authority
         self.founded_ms = file.genesis.time_ms
         self.trust = FollowedTrust(data, folder)
         place = parse_key_location(os.fspath(key)) if isinstance(key, str | os.PathLike) else None
@@ -145,7 +146,7 @@ class Identity:
             self._key,
             participant=participant,
             origin=file.genesis.origin,
-            authority=authority or file.authority,
+            authority=self.authority,
             genesis_sha256=self.genesis_sha256,
         )
         self.tokens._present_key = lambda: self.key

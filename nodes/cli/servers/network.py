@@ -111,7 +111,7 @@ def network() -> None:
 @click.option(
     "--documents",
     is_flag=True,
-    help="Let the gateways copy each other's attachments, and give each its authority's envelope key.",
+    help="Make each authority's envelope key, and give it to its gateway.",
 )
 @_CORRIDOR
 @_PRODUCTION
@@ -162,6 +162,7 @@ def network_init(
             witness=witness,
             contracts=contracts_of(contracts),
             parameters=genesis_parameters(parameters, corridor, contracts),
+            copying=True,
             documents=documents,
         )
     except ConfigError as error:

@@ -13,7 +13,6 @@ from comity._api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
-from comity._nodes.config.founding_parameters import with_recommended_values
 from comity._nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
 from comity._nodes.demo.authoring.tares import tare_stories
 from comity._nodes.demo.authority_outage import end_outage, start_outage, wait_for_outage_start
@@ -30,6 +29,7 @@ from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import StatementDelivery, StatementSender
 from comity._nodes.demo.devices import Device
 from comity._nodes.demo.fleet import bridged_fleet
+from comity._nodes.demo.founding import found_network
 from comity._nodes.demo.gateway_links import GrpcSender, HttpSender
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.position_reporters import ReportingTruck
@@ -37,7 +37,7 @@ from comity._nodes.demo.script_player import COSE_ALGORITHMS, ScriptPlayer
 from comity._nodes.demo.shift_log import shift_log
 from comity._nodes.demo.steps import CheckFailed, format_count, require
 from comity._nodes.demo.timeline import timeline_entry
-from comity._nodes.setup.provisioning.rehearsal_network import Network, contracts_of, init_network
+from comity._nodes.setup.provisioning.rehearsal_network import Network
 
 PARALLEL_REQUESTS: Final = 8
 # The events whose proofs are saved for each crossing: the handover and the end.
@@ -90,15 +90,8 @@ async def run_online(run: DemoRun) -> Network:
 
 def make_network(run: DemoRun) -> Network:
     with run.steps.step("network", "Keys, certificates and genesis of two authorities") as step:
-        network = init_network(
-            run.places.work / "network",
-            origin=run.scenario.origin,
-            authorities=[(authority.name, authority.country) for authority in run.scenario.authorities],
-            validators_per_authority=2,  # fewer than a real side, to save memory: the outage stops all of them anyway
-            parameters=with_recommended_values(run.scenario.parameters, contracts_of(run.scenario.contracts)),
-            contracts=contracts_of(run.scenario.contracts),
-            documents=True,
-        )
+        # Fewer validators than a real side has, to save memory: the outage stops all of them anyway.
+        network = found_network(run.places.work / "network", run.scenario, validators_per_authority=2)
         run.places.policies.mkdir()
         for authority in network.authorities:
             shutil.copy(authority.policy, run.places.policy(authority.name))

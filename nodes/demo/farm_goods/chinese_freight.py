@@ -97,15 +97,10 @@ async def _export(corridor: Corridor, ucr: str) -> None:
 
 
 async def _cross(corridor: Corridor, truck: Truck) -> None:
-    await corridor.request(truck)
-    await corridor.until_planned(truck)
-    await corridor.depart(truck)
-    await corridor.reach_border(truck)
-    await corridor.offer(truck)
+    driver = await corridor.plan(truck)
+    await driver.drive_until("handed_over" if truck == ONWARD_TRUCK else "discharged")
     if truck == ONWARD_TRUCK:
-        await corridor.send_on(truck, "KG")
-    else:
-        await corridor.finish(truck)
+        await driver.forward("KG", corridor.national_number(KZ))
 
 
 async def _record(

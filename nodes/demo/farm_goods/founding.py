@@ -6,7 +6,6 @@ from contextlib import AbstractContextManager
 from typing import Any, Final
 
 from comity._api.connect.config import RoutineRule
-from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._nodes.demo.farm_goods.corridor import Corridor
 from comity._nodes.demo.farm_goods.freight import (
     CARRIERS,
@@ -23,14 +22,12 @@ from comity._nodes.demo.farm_goods.freight import (
     TARE_G,
     TRUCKS,
     YARD_PLACES,
-    Truck,
     lane_of,
     partner_of,
     yard_of,
 )
 from comity._nodes.demo.participants import eventually
 from comity._nodes.demo.routine import routine_steps
-from comity._nodes.setup.provisioning.rehearsal_network import document_statements
 
 # The exporting side, the kind of document, and the tariff chapters that need it.
 _REQUIREMENTS: Final = (
@@ -55,7 +52,7 @@ async def prepare(corridor: Corridor) -> None:
     steps = corridor.run.steps
     with steps.step("requirements", "Both authorities agree on the documents that goods need") as step:
         await _require_documents(corridor)
-        await _enrol(corridor)  # its blocks also bring the proposal into force
+        await corridor.enrol(dict(_enrolments()))  # its blocks also bring the proposal into force
         await eventually(
             "the requirements in force",
             corridor.client(CN_OFFICER).document_kinds,
@@ -65,7 +62,7 @@ async def prepare(corridor: Corridor) -> None:
         step.summary = "Both authorities agreed: certificates for grain and meat, approved plants, permits"
     with steps.step("tares", "Two officers attest each tare, and the other side adopts it") as step:
         trucks = (*TRUCKS, *CHINESE_TRUCKS)
-        await asyncio.gather(*(_attest_tare(corridor, truck) for truck in trucks))
+        await asyncio.gather(*(corridor.attest(truck.vehicle, TARE_G, truck.carrier) for truck in trucks))
         step.detail = f"{len(trucks)} tares"
 
 
@@ -101,24 +98,3 @@ def _enrolments() -> Iterator[tuple[str, dict[str, Any]]]:
         yard_steps = ["weigh_in", "load", "seal", "arrive", "weigh_out"]
         yield yard_of(side), {"roles": ["terminal"], "steps": yard_steps, "post": YARD_PLACES[side]}
         yield lane_of(side), {"roles": ["terminal"], "steps": ["reach_border", "offer", "accept"]}
-
-
-async def _enrol(corridor: Corridor) -> None:
-    await corridor.require_steps()
-    statements = list(document_statements(corridor.running.network))
-    for name, enrolment in _enrolments():
-        key = corridor.keys.setdefault(name, PrivateKey.generate(EDDSA))
-        statements.append((corridor.side_of(name), "registry.enrol", name, {**enrolment, "key": key.public.cose_key}))
-    await asyncio.gather(
-        *(corridor.submit(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
-    )
-
-
-async def _attest_tare(corridor: Corridor, truck: Truck) -> None:
-    for officer, event in (
-        (f"{truck.departure}/officer", "register"),
-        (f"{truck.departure}/second-officer", "attest"),
-        (f"{partner_of(truck.departure)}/officer", "adopt"),
-    ):
-        operator = {} if event == "adopt" else {"carrier": truck.carrier}
-        await corridor.submit(officer, f"equipment.{event}", truck.vehicle, {"tare_g": TARE_G, **operator})

@@ -55,7 +55,7 @@ async def lodge(corridor: Corridor) -> None:
             overrides={"items[0].producer.registration": ELEVATOR.number},  # the file does not state it
             out=run.places.work / WHEAT,
         )
-        await corridor.accept(KZ, WHEAT)
+        await corridor.accept(f"{KZ}/system", WHEAT)
         for trader, ucr, expected in (
             (GRAIN_TRADER, WHEAT, {"phytosanitary", "producer", "origin", "quota"}),
             (MEAT_TRADER, BEEF, {"veterinary", "producer"}),

@@ -70,7 +70,7 @@ async def share_the_certificate(corridor: Corridor) -> None:
         await corridor.lodge(GRAIN_TRADER, MORE_WHEAT, FIRST_CARRIER, wheat, WHEAT_HEALTH)
         left = []
         for truck in WHEAT_TRUCKS:
-            await corridor.depart(truck)
+            await corridor.drivers[truck].drive_until("started")
             left.append((await corridor.document(WHEAT_HEALTH.id))["remaining"] // TONNE_G)
         require(left == [100, 75, 50, 25, 0], f"expected 25 t less after each truck, got {left}")
         raw = await corridor.client(FIRST_CARRIER).crossing_pass(corridor.mrns[WHEAT_TRUCKS[0]], form=2)
@@ -103,19 +103,16 @@ def _waiver_counts(dwell_times: dict[str, Any]) -> list[int]:
 
 
 async def waive_a_scan(corridor: Corridor) -> None:
-    async def cross(truck: Truck) -> None:
-        await corridor.offer(truck)
-        await corridor.finish(truck)
-
+    drivers = [corridor.drivers[truck] for truck in WHEAT_TRUCKS]
     with corridor.run.steps.step("waiver", "China relies on Kazakhstan's scan, and waives its own") as step:
-        await asyncio.gather(*map(corridor.reach_border, WHEAT_TRUCKS))
+        await asyncio.gather(*(driver.reach_border() for driver in drivers))
         scanned = WHEAT_TRUCKS[0]
         scan = await _scan(corridor, scanned)
         digest = (await corridor.document(scan))["attachments"][0]
         reader = corridor.client(CN_OFFICER)
         await eventually("the image in China", lambda: reader.open_original(scan, digest))
         await corridor.submit(CN_OFFICER, "document.waive", scan, {"mrn": corridor.mrns[scanned], "method": "scan"})
-        await asyncio.gather(*map(cross, WHEAT_TRUCKS))
+        await asyncio.gather(*(driver.drive_until("discharged") for driver in drivers))
         await eventually("one waiver in the report", reader.dwell_times, lambda times: _waiver_counts(times) == [1, 4])
         step.detail = f"{scan} relied on; the dwell times compare 1 truck with a waiver and 4 without"
         step.summary = "China looked at Kazakhstan's scan and waived its own; the wheat crossed"
@@ -124,10 +121,9 @@ async def waive_a_scan(corridor: Corridor) -> None:
 async def suspend_the_plant(corridor: Corridor) -> None:
     truck = BEEF_TRUCK
     with corridor.run.steps.step("suspension", "A plant is suspended while its truck is on the road") as step:
-        await corridor.request(truck)
-        await corridor.until_planned(truck)
-        await corridor.depart(truck)
-        mrn = corridor.mrns[truck]
+        driver = await corridor.plan(truck)
+        await driver.drive_until("started")
+        mrn = driver.mrn
         await corridor.submit(
             CN_QUARANTINE, "document.suspend_recognition", MEAT_PLANT.id, {"reason": "Residues in a sample"}
         )
@@ -138,8 +134,7 @@ async def suspend_the_plant(corridor: Corridor) -> None:
                 lambda work: work and work[0]["subject"] == mrn and work[0]["urgent"],
             )
             await corridor.submit(officer, "document.acknowledge", MEAT_PLANT.id)
-        await corridor.reach_border(truck)
-        await corridor.offer(truck)
+        await driver.drive_until("held")
         stopped = await corridor.movement(truck)
         findings = [each for each in stopped["finding_details"] if each["open"] and each["kind"] == "document"]
         require(stopped["state"] == "held" and len(findings) == 1, f"{mrn} is {stopped['state']}, and was not stopped")
@@ -148,7 +143,7 @@ async def suspend_the_plant(corridor: Corridor) -> None:
         )
         answer = {"findings": [findings[0]["number"]], "verdict": "confirmed", "reason": "The plant is approved again"}
         await corridor.submit(KZ_OFFICER, "escort.answer", mrn, answer)
-        await corridor.finish(truck)
+        await driver.drive_until("discharged")
         step.detail = f"{MEAT_PLANT.id}: both sides' officers were alerted; {mrn} was held until China resumed it"
         step.summary = "China suspended a meat plant: its truck was held at the border until the plant was cleared"
 
@@ -164,11 +159,7 @@ async def bring_groupage(corridor: Corridor) -> None:
         for ucr in truck.declarations:
             await corridor.release(CN, ucr)
             await corridor.recognise(KZ, ucr)
-        await corridor.request(truck)
-        await corridor.until_planned(truck)
-        await corridor.depart(truck)
-        await corridor.reach_border(truck)
-        await corridor.offer(truck)
-        await corridor.finish(truck)
-        step.detail = corridor.mrns[truck]
+        driver = await corridor.plan(truck)
+        await driver.drive_until("discharged")
+        step.detail = driver.mrn
         step.summary = "One truck brought the apples and spades of two Chinese firms to Kazakhstan"

@@ -12,6 +12,7 @@ from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.checks.after_shutdown import audit_archive
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.context import DemoRun
+from comity._nodes.demo.customs_numbers import with_check_digit
 from comity._nodes.demo.lanes.connectors import connector_process
 from comity._nodes.demo.lanes.devices import LaneDevices, running_lane
 from comity._nodes.demo.lanes.trucks import (
@@ -36,7 +37,6 @@ from comity._nodes.demo.lanes.trucks import (
     declare,
     enrol,
     request_trip,
-    with_check_digit,
 )
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.participants import Participants, eventually

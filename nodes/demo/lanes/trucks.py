@@ -5,12 +5,10 @@ import datetime
 from dataclasses import dataclass
 from typing import Any, Final
 
-from comity._contracts.kernel.identifiers import iso6346_check_digit
-from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._nodes.demo.authoring.custom_stories import ordinary_recognition
 from comity._nodes.demo.authoring.scenario import Scenario
-from comity._nodes.demo.participants import Participants, eventually
-from comity._nodes.setup.provisioning.rehearsal_network import document_statements
+from comity._nodes.demo.customs_numbers import with_check_digit
+from comity._nodes.demo.participants import Participants
 
 KZ, CN = "kz-kgd", "cn-gacc"
 KZ_SYSTEM, CN_SYSTEM, TRADER, CARRIER = f"{KZ}/system", f"{CN}/system", "kz/astyk-agro", "kz/zhetysu-trans"
@@ -47,10 +45,6 @@ _ROLES: Final = {
 }
 
 
-def with_check_digit(stem: str) -> str:
-    return f"{stem}{iso6346_check_digit(stem)}"
-
-
 @dataclass(frozen=True, slots=True)
 class Truck:
     """`marks` is what each reader of a lane should see."""
@@ -65,14 +59,8 @@ def _terminal(name: str) -> dict[str, Any]:
 
 
 async def enrol(cast: Participants) -> int:
-    await cast.require_steps()
-    statements = list(document_statements(cast.running.network))
-    for name, role in _ROLES.items():
-        key = cast.keys.setdefault(name, PrivateKey.generate(EDDSA))
-        enrolment = {"roles": [role], "key": key.public.cose_key, **(_terminal(name) if name in ROUND_TRIP else {})}
-        statements.append((cast.side_of(name), "registry.enrol", name, enrolment))
-    await asyncio.gather(
-        *(cast.submit(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
+    await cast.enrol(
+        {name: {"roles": [role], **(_terminal(name) if name in ROUND_TRIP else {})} for name, role in _ROLES.items()}
     )
     return len(_ROLES)
 
@@ -94,36 +82,16 @@ async def declare(cast: Participants, scenario: Scenario, number: int) -> tuple[
     }
     lodging = {"home": KZ, "partner": CN, "carrier": CARRIER, "content": content, "in_the_open": True}
     await cast.submit(TRADER, "declaration.lodge", ucr, lodging)
-    await cast.submit(KZ_SYSTEM, "declaration.register", ucr)
-    await cast.submit(KZ_SYSTEM, "declaration.accept", ucr, {"number": f"51804/{today:%d%m%y}/{number:07}"})
-    await cast.submit(KZ_SYSTEM, "declaration.release", ucr, {"version": 1})
-    recognition = {**ordinary_recognition(scenario), "number": f"9405{today.year}1{number:09}"}
-    await cast.submit(CN_SYSTEM, "declaration.recognise", ucr, recognition)
+    await cast.release_and_recognise(KZ_SYSTEM, CN_SYSTEM, ucr, ordinary_recognition(scenario))
     terms = {"vehicle": plate, "trailer": trailer, "declarations": [ucr], "containers": [container]}
     return terms, {"plate": plate, "trailer": trailer, "containers": [container], "seals": [f"HS{number:08}"]}
 
 
 async def attest(cast: Participants, marks: dict[str, Any]) -> None:
-    """Have two officers attest a truck's tractor and trailer, and the other side adopt both entries."""
-    for officer, event in (
-        (f"{KZ}/officer", "register"),
-        (f"{KZ}/second-officer", "attest"),
-        (f"{CN}/officer", "adopt"),
-    ):
-        operator = {} if event == "adopt" else {"carrier": CARRIER}
-        await asyncio.gather(
-            *(
-                cast.submit(officer, f"equipment.{event}", marks[part], {"tare_g": kg * 1000, **operator})
-                for part, kg in _VEHICLES_KG.items()
-            )
-        )
+    await asyncio.gather(*(cast.attest(marks[part], kg * 1000, CARRIER) for part, kg in _VEHICLES_KG.items()))
 
 
 async def request_trip(cast: Participants, reference: str, terms: dict[str, Any]) -> str:
     """Ask for a trip as the carrier, and return its MRN once a connector has planned it."""
-
-    async def mrn() -> str:
-        return str((await cast.client(CARRIER).record("trip", reference))["record"]["mrn"] or "")
-
     await cast.submit(CARRIER, "trip.request", reference, terms)
-    return await eventually(f"a plan for {reference}", mrn)
+    return await cast.planned_mrn(CARRIER, reference)

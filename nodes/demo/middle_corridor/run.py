@@ -4,6 +4,7 @@ import json
 import shutil
 from collections.abc import Sequence
 from contextlib import AsyncExitStack, aclosing
+from dataclasses import replace
 from importlib.resources import files
 from pathlib import Path
 from typing import Final
@@ -11,16 +12,17 @@ from typing import Final
 from comity._contracts.corridors.file import parse_corridor_file
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.kernel.corridor import Corridor
-from comity._nodes.config.founding_parameters import with_recommended_values
+from comity._nodes.demo.authoring.own_corridor import on_corridor
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.context import DemoRun
+from comity._nodes.demo.founding import found_network
 from comity._nodes.demo.middle_corridor.border import Border
 from comity._nodes.demo.middle_corridor.story import tell, trust_file
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.programs import program_scenario
 from comity._nodes.demo.steps import require
-from comity._nodes.setup.provisioning.rehearsal_network import Network, contracts_of, init_network
+from comity._nodes.setup.provisioning.rehearsal_network import Network
 
 MIDDLE_CORRIDOR: Final = "middle-corridor"
 _CHINA, _KAZAKHSTAN, _AZERBAIJAN = ("cn-gacc", "CN"), ("kz-kgd", "KZ"), ("az-dgk", "AZ")
@@ -62,14 +64,8 @@ async def _start(
     other_ledger: Path | None = None,
 ) -> Border:
     work, logs = run.places.work / name, run.places.logs / name
-    network = init_network(
-        work,
-        origin=f"comity.example/{name}",
-        authorities=authorities,
-        validators_per_authority=1,
-        parameters=with_recommended_values({"corridor": corridor.text()}, contracts_of(())),
-        documents=True,
-    )
+    scenario = replace(on_corridor(run.scenario, corridor, authorities), origin=f"comity.example/{name}")
+    network = found_network(work, scenario, validators_per_authority=1)
     [kazakh] = (each for each in network.authorities if each.country == "KZ")
     shutil.copy(kazakh.policy.with_suffix(".trust"), trust_file(run, name))
     for gateway in network.gateways if other_ledger is not None else ():

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
@@ -16,6 +16,7 @@ from comity._contracts.proofs.journey.file import encode_journey
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.middle_corridor.border import Border
 from comity._nodes.demo.participants import eventually
+from comity._nodes.demo.sdk_driver import SdkDriver
 from comity._nodes.demo.steps import require
 
 TONNE_G: Final = 1_000_000
@@ -43,9 +44,9 @@ class TransitLoad:
     serial: int
     vehicle: str
     leaving_g: int
-    mrn: str = ""
     onward_ucr: str = ""
-    onward_mrn: str = ""
+    first_leg: SdkDriver = field(init=False)
+    second_leg: SdkDriver = field(init=False)
 
     @property
     def seal(self) -> str:
@@ -67,16 +68,17 @@ async def tell(run: DemoRun, east: Border, west: Border) -> None:
     )
     run.places.papers.mkdir()
     with run.steps.step("enter", "Two consignments are declared in China, and enter Kazakhstan") as step:
-        await asyncio.gather(east.enrol(), west.enrol())
+        await asyncio.gather(east.enrol_everybody(), west.enrol_everybody())
         await asyncio.gather(*(_enter(run, east, each) for each in both))
         step.summary = step.detail = "Two trucks with 19 t each crossed from China to Kazakhstan"
     with run.steps.step("onward", "Their certificates become the onward declarations") as step:
         await asyncio.gather(*(_declare_onward(run, west, each) for each in both))
-        await asyncio.gather(*(_forward(east, each) for each in both))
+        await asyncio.gather(*(_forward(each) for each in both))
         step.summary = step.detail = "Both onward declarations were made from the certificates; nothing was retyped"
     with run.steps.step("compare", "The gateways compare the trucks at Aktau with those that entered") as step:
         for each in both:
-            each.onward_mrn = await west.load(each.onward_ucr, each.serial, each.vehicle, each.seal, each.leaving_g)
+            each.second_leg = await west.plan(each.onward_ucr, each.vehicle, each.seal, each.leaving_g)
+            await each.second_leg.drive_until("sealed")
         found = await _check_queues(west, whole, short)
         run.report["queue"] = found
         step.detail = f"{short.vehicle}: {found['differences'][0]['text']}"
@@ -97,11 +99,11 @@ async def _enter(run: DemoRun, east: Border, consignment: TransitLoad) -> None:
     await east.client(east.declarant).put_attachment(ENVELOPE.media_type, sealed.envelope.encode())
     lodging = {"home": east.home.name, "partner": east.partner.name, "carrier": east.carrier}
     await east.submit(east.declarant, "declaration.lodge", ucr, {**lodging, "content": sealed.content})
-    await east.release(ucr, consignment.serial)
-    consignment.mrn = mrn = await east.load(ucr, consignment.serial, consignment.vehicle, consignment.seal, LOADED_G)
-    await east.cross(mrn, consignment.seal, LOADED_G)
+    await east.release(ucr)
+    consignment.first_leg = await east.plan(ucr, consignment.vehicle, consignment.seal, LOADED_G)
+    await consignment.first_leg.drive_until("handed_over")
     # From the gateway that has just proven the handover.
-    certificate = await east.client(east.far_officer).certificate(mrn)
+    certificate = await east.client(east.far_officer).certificate(consignment.first_leg.mrn)
     consignment.file(run, "-1.crossing").write_bytes(certificate)
 
 
@@ -117,7 +119,7 @@ async def _declare_onward(run: DemoRun, west: Border, consignment: TransitLoad) 
     content = report["payload"]["content"]
     require(all(content[name] == value for name, value in _CONTENT.items()), f"the onward declaration has {content}")
     consignment.onward_ucr = report["subject"]
-    await west.release(consignment.onward_ucr, consignment.serial)
+    await west.release(consignment.onward_ucr)
 
 
 async def _check_queues(west: Border, whole: TransitLoad, short: TransitLoad) -> Mapping[str, Any]:
@@ -139,22 +141,17 @@ async def _check_queues(west: Border, whole: TransitLoad, short: TransitLoad) ->
     return dict(page["declarations"][0])
 
 
-async def _forward(east: Border, consignment: TransitLoad) -> None:
+async def _forward(consignment: TransitLoad) -> None:
     """End the first leg: customs send the truck on under the onward declaration, with its seal intact."""
-    seals = [{"id": consignment.seal, "state": "intact"}]
-    onward = {"country": "KZ", "number": consignment.onward_ucr}
-    await east.submit(east.far_gate, "escort.arrive", consignment.mrn)
-    await east.submit(east.far_officer, "escort.forward", consignment.mrn, {"seals": seals, "onward": onward})
+    await consignment.first_leg.drive_until("arrived")
+    await consignment.first_leg.forward("KZ", consignment.onward_ucr)
 
 
 async def _leave(run: DemoRun, east: Border, west: Border, consignment: TransitLoad) -> None:
-    mrn = consignment.onward_mrn
-    reading = await west.cross(mrn, consignment.seal, consignment.leaving_g)
-    await west.submit(west.far_gate, "escort.arrive", mrn)
-    await west.submit(west.far_officer, "escort.unload", mrn, {**reading, "as_declared": True})
-    second = await west.client(west.far_officer).certificate(mrn)
+    await consignment.second_leg.drive_until("discharged")
+    second = await west.client(west.far_officer).certificate(consignment.second_leg.mrn)
     consignment.file(run, "-2.crossing").write_bytes(second)
     # The cited certificate ends at the handover, so the journey gets a later one.
-    first = await east.client(east.far_officer).certificate(consignment.mrn)
+    first = await east.client(east.far_officer).certificate(consignment.first_leg.mrn)
     consignment.file(run, "-1-ended.crossing").write_bytes(first)
     consignment.file(run, ".journey").write_bytes(encode_journey([first, second]))

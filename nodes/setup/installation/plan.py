@@ -159,6 +159,13 @@ class Planner:
             changes.next = f"{changes.next} Apply again once these run: {', '.join(self._unstarted)}.".lstrip()
         return changes
 
+    def concerns(self) -> list[str]:
+        """Return the plan's warnings, and what the file has yet to say about its terminals."""
+        warnings = self.plan().warnings
+        corridor = corridor_of(_read_genesis(self._site).parameters)
+        questions = (each.open_question(self._site.authority, corridor) for each in self._enrolments.values())
+        return [*warnings, *filter(None, questions)]
+
     def _plan_history(self) -> None:
         history = self._history
         changes = self._changes

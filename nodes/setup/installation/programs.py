@@ -19,7 +19,12 @@ from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup.installation.gateways import copy_sources
 from comity._nodes.setup.installation.settings import merge
 from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id
-from comity._nodes.setup.provisioning.node_folders import FileContents, gateway_keys, gateway_settings
+from comity._nodes.setup.provisioning.node_folders import (
+    NEW_GATEWAY_SETTINGS,
+    FileContents,
+    gateway_keys,
+    gateway_settings,
+)
 from comity._nodes.validator.transport import certificates
 
 TRUST_FILE = "network.trust"
@@ -161,7 +166,6 @@ def new_secrets(program: Program) -> dict[str, bytes]:
 
 def new_gateway_files(site: Installation, gateway: Program, origin: str) -> dict[str, bytes]:
     """Return the files of a new gateway."""
-    chosen = {"unbound_tokens": False}
     try:
         ca = certificates.load_authority((site.keys / "ca.pem").read_bytes(), (site.keys / "ca.key").read_bytes())
     except ValueError as error:
@@ -175,6 +179,6 @@ def new_gateway_files(site: Installation, gateway: Program, origin: str) -> dict
         grpc=gateway.port(1),
         validators=(),
         policy=site.trust.read_bytes(),
-        chosen={"": chosen},
+        chosen={"": NEW_GATEWAY_SETTINGS},
     )
     return {path.name: each.encode() if isinstance(each, str) else each for path, each in files.items() if each}

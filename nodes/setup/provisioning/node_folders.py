@@ -13,7 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from types import MappingProxyType
-from typing import Any
+from typing import Any, Final
 
 from comity._api.runtime.store_record import RECORDS
 from comity._ledger.algorithms import PrivateKey
@@ -224,6 +224,10 @@ def gateway_keys(directory: Path, name: str, ca: certificates.CertificateAuthori
         directory / "attachments": None,
         directory / RECORDS: None,
     }
+
+
+# What every new gateway states, because the defaults must keep suiting the files of older ones.
+NEW_GATEWAY_SETTINGS: Final[dict[str, Any]] = {"unbound_tokens": False}
 
 
 def gateway_settings(

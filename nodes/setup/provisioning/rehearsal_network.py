@@ -54,6 +54,7 @@ from comity._nodes.config.gateway_rules import check_shared_storage, default_tls
 from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
 from comity._nodes.setup.provisioning.founding_corridor import corridor_refusal
 from comity._nodes.setup.provisioning.node_folders import (
+    NEW_GATEWAY_SETTINGS,
     FileContents,
     ListenAddresses,
     NetworkDescription,
@@ -208,6 +209,7 @@ def init_network(
     time_ms: int | None = None,
     witness: str | None = None,
     plaintext: bool = False,
+    copying: bool = False,
     documents: bool = False,
 ) -> Network:
     """Create a network in an empty or absent directory. On ConfigError, nothing has been written.
@@ -218,9 +220,8 @@ def init_network(
     - `base_port`: the first of consecutive ports. By default, free ports are chosen.
     - `witness`: a neutral party that gets one validator, which votes but does not cosign.
     - `plaintext`: the gateways serve plain HTTP even beyond loopback.
-    - `documents`: the gateways copy each other's attachments, and have their authority's envelope key. The registrars
-      then
-      send `document_statements`.
+    - `copying`: the gateways copy each other's attachments, once the registrars have sent `document_statements`.
+    - `documents`: they also have their authority's envelope key.
     """
     root = Path(directory).resolve()
     _check(root, origin, authorities, validators_per_authority, gateways_per_authority)
@@ -287,7 +288,9 @@ def init_network(
     metrics_ports = {each.name: next(ports) for each in gateways}
     files |= setting_files(network, genesis, parties, peers, metrics_ports)
     if documents:
-        files = _with_documents(files, network, {each.name: each.ca_certificate for each in parties})
+        files = _with_envelope_keys(files, network)
+    if copying or documents:
+        files = _with_copying(files, network, {each.name: each.ca_certificate for each in parties})
     write_files(files | {root / "network.toml": network_toml(network)})
     return network
 
@@ -298,15 +301,20 @@ def check_single_gateways(network: Network) -> None:
         check_shared_storage({each.name: {} for each in network.gateways if each.authority == authority.name})
 
 
-def _with_documents(files: FileContents, network: Network, cas: Mapping[str, bytes]) -> FileContents:
+def _with_envelope_keys(files: FileContents, network: Network) -> FileContents:
     keys = {each.name: EnvelopePrivateKey.generate() for each in network.authorities}
     for authority in network.authorities:
         key, path = keys[authority.name], authority.key("envelope")
         files = files | {path: key.to_pem(), path.with_name(f"{path.name}.pub"): key.public_pem()}
     for gateway in network.gateways:
+        files = with_envelope_keys(files, gateway.config, [keys[gateway.authority]])
+    return files
+
+
+def _with_copying(files: FileContents, network: Network, cas: Mapping[str, bytes]) -> FileContents:
+    for gateway in network.gateways:
         others = [each for each in network.gateways if each is not gateway]
         sources = [{"authority": each.authority, "url": network.url(each)} for each in others]
-        files = with_envelope_keys(files, gateway.config, [keys[gateway.authority]])
         files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), sources, cas)
     return files
 
@@ -401,7 +409,6 @@ def setting_files(
             gateways=[each.name for each in network.gateways if each.authority == validator.authority],
             signs=() if own else ("cosigner", "log"),
         )
-    chosen = {"unbound_tokens": False}
     for gateway in network.gateways:
         files |= gateway_settings(
             gateway.config.parent,
@@ -414,7 +421,7 @@ def setting_files(
                 (each.name, each.service_address) for each in network.validators if each.authority == gateway.authority
             ],
             policy=policies[gateway.authority],
-            chosen={"": chosen | network.tls_settings(gateway)},
+            chosen={"": NEW_GATEWAY_SETTINGS | network.tls_settings(gateway)},
             metrics=Address(_METRICS_HOST, metrics_ports[gateway.name]),
         )
     return files

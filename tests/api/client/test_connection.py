@@ -11,11 +11,11 @@ from pathlib import Path
 import httpx
 import pytest
 
+from comity._ledger.errors import Misuse
 from comity._ledger.tlog.trust import parse_trust_file
 from comity.client import (
     ClientError,
     Misuse,
-    NotAuthenticated,
     NotFinal,
     NotFound,
     PayloadError,
@@ -72,16 +72,18 @@ def test_an_acceptance_with_goods_missing_says_so(world):
     assert (certificate.in_order, certificate.adverse) == (False, True)
 
 
-def test_a_wrong_key_is_rejected_and_a_wrong_trust_file_is_named_after_sending(world):
+def test_a_wrong_key_is_rejected_and_a_wrong_trust_file_is_named_before_signing(world):
     ucr = world.lodged()[0]
     with connected(world, OFFICER, key=world.key(KZ_GATE)) as officer, pytest.raises(RejectedStatement):
         officer.declaration(ucr).register()
     assert officer.unconfirmed == ()
     with (
         connected(world, OFFICER, trust=world.trust(CN)) as officer,
-        pytest.raises(NotAuthenticated, match=r"is recorded at .* check that the trust file"),
+        pytest.raises(Misuse, match="a gateway of kz-kgd, but you connect as a participant of cn-gacc"),
     ):
         officer.declaration(ucr).register()
+    with connected(world, OFFICER) as officer:
+        assert officer.declaration(ucr).register().state == "registered"
 
 
 def test_the_trust_file_of_a_rehearsal_is_named(world):

@@ -171,7 +171,7 @@ def test_a_plan_has_the_defaults_of_the_command_and_both_mention_an_open_trip(wo
 
 def test_a_refusal_names_all_missing_fields(world):
     officer = connected(world, OFFICER)
-    with pytest.raises(PayloadError, match=r"declarations.*vehicle, carrier, containers, truck or manned$"):
+    with pytest.raises(PayloadError, match=r"declarations.*vehicle, carrier, containers, truck or manned; give"):
         officer.plan()
     with pytest.raises(PayloadError, match=r"declarations.*exit_post.*limit_to_border_s"):
         officer.movement(c.MRN).sign.plan(vehicle="KZ/417KLM16")

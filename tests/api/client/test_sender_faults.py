@@ -77,7 +77,7 @@ def grpc_of(world):
 
 
 def enrolled(world, role):
-    who = f"kz-kgd/{role}/n-{next(_serials)}"
+    who = f"kz/{'lane' if role == 'terminal' else role}/n-{next(_serials)}"
     world.say(
         "registry.enrol",
         f"{KZ}/registrar",

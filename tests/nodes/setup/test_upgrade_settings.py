@@ -7,6 +7,7 @@ import pytest
 
 from comity._ledger.algorithms import gost3410, sm2
 from comity._nodes.config import ConfigError
+from comity._nodes.setup.installation.history import NEW_INSTALLATION
 from comity._nodes.setup.upgrade_settings import changes_in
 from tests.nodes.setup.installation.desk_support import FILE, contents, founded_desk
 from tests.support.commands import run_command
@@ -126,6 +127,21 @@ def test_an_installations_programs_are_checked_and_nothing_is_written():
     assert "yes_needs_plate" in changes["ru-fts.toml: lanes.yard"]
     assert "needs_attested_tare" in changes["ru-fts.toml: connectors.system"]
     assert contents() == before
+
+
+@pytest.mark.usefixtures("desk")
+def test_an_older_installation_is_told_which_setting_its_customs_lane_lacks():
+    Path("ru-fts", NEW_INSTALLATION).unlink()
+    FILE.write_text(
+        FILE.read_text()
+        .replace("customs_lane = true", "", 1)
+        .replace("RU/KANIKURGAN@50205000,127640000", "", 1)
+        .replace('post = ""', "")
+    )
+
+    [change] = changes_in(FILE, ORIGIN)
+
+    assert "customs_lane = true" in change.text
 
 
 @pytest.mark.usefixtures("desk")

@@ -100,5 +100,7 @@ def test_it_gets_the_shared_storage_with_secrets_that_only_its_user_can_read(bor
     assert second.database.endswith("g2%2Fdatabase-ca.pem")
     assert second.bucket == replace(first.bucket, ca_certificate=made.with_name("bucket-ca.pem"))
     assert (second.schema, second.owner) == (first.schema, first.owner)
-    secret = {path.name: path.stat().st_mode & 0o777 for path in made.parent.glob("*.*") if "p&ss" in path.read_text()}
+    secret = {
+        path.name: path.stat().st_mode & 0o777 for path in made.parent.glob("*.*") if b"p&ss" in path.read_bytes()
+    }
     assert secret == {"database-password.key": 0o600, "bucket-secret.key": 0o600}

@@ -15,7 +15,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from tests.nodes.setup.provisioning.node_folders_support import share_storage
 from tests.support.commands import run_command
 from tests.support.harnesses.local_gateway import local_gateway
-from tests.support.harnesses.validator_processes import start_gateway
+from tests.support.harnesses.validator_processes import make_network, start_gateway
 from tests.support.nodes.second_gateway import with_second_gateway
 from tests.support.waiting import wait_until
 
@@ -120,7 +120,7 @@ def test_the_doctor_fails_until_the_backup_is_on_another_device():
 
 
 def test_an_upgrade_names_each_setting_of_earlier_gateways():
-    run_command(*INIT, status=0)
+    make_network(Path("net"), validators_per_authority=1)  # like an earlier one, it copies nothing
     second = with_second_gateway(load_network("net"), "kz-kgd").gateways[-1].config
     CONFIG.write_text(CONFIG.read_text().replace('http = "127.0.0.1', 'http = "0.0.0.0'))
     tls, copying, archive, attachments = outdated_gateway_settings(CONFIG)
@@ -139,6 +139,6 @@ def test_an_upgrade_names_nothing_for_gateways_that_follow_the_rules():
 
 
 def test_an_upgrade_notices_a_gateway_that_copies_from_its_own_authority():
-    run_command(*INIT, status=0)
+    make_network(Path("net"), validators_per_authority=1)  # like an earlier one, it copies nothing
     run_command("attachment", "copy-from", "kz-kgd=https://second.example", "--config", CONFIG, status=0)
     assert NO_STORAGE in outdated_gateway_settings(CONFIG)[0]

@@ -50,7 +50,8 @@ def refusal_of(post, event, payload, name=NAME):
 def test_an_incomplete_terminal_is_refused(fields, advice):
     refusal = refusal_of(IndexedPost(), "enrol", enrolment(fields))
 
-    assert refusal.outcome is Outcome.PAYLOAD_FIELD_MISSING
+    is_of_id = advice in ("a yard gets no offer", "names its border post")
+    assert refusal.outcome is (Outcome.PAYLOAD_IDENTIFIER_INVALID if is_of_id else Outcome.PAYLOAD_FIELD_MISSING)
     assert advice in refusal.detail
 
 
