@@ -11,7 +11,6 @@ from pathlib import Path
 import httpx
 import pytest
 
-from comity._ledger.errors import Misuse
 from comity._ledger.tlog.trust import parse_trust_file
 from comity.client import (
     ClientError,

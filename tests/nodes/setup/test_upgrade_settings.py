@@ -132,14 +132,10 @@ def test_an_installations_programs_are_checked_and_nothing_is_written():
 @pytest.mark.usefixtures("desk")
 def test_an_older_installation_is_told_which_setting_its_customs_lane_lacks():
     Path("ru-fts", NEW_INSTALLATION).unlink()
-    FILE.write_text(
-        FILE.read_text()
-        .replace("customs_lane = true", "", 1)
-        .replace("RU/KANIKURGAN@50205000,127640000", "", 1)
-        .replace('post = ""', "")
-    )
+    before = changes_in(FILE, ORIGIN)
+    FILE.write_text(FILE.read_text().replace("customs_lane = true", "", 1))
 
-    [change] = changes_in(FILE, ORIGIN)
+    [change] = (each for each in changes_in(FILE, ORIGIN) if each not in before)
 
     assert "customs_lane = true" in change.text
 
