@@ -8,6 +8,7 @@ import asyncio
 import io
 import zipfile
 from collections.abc import AsyncGenerator, AsyncIterator
+from itertools import batched
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Path, Query
@@ -56,6 +57,8 @@ MAX_BUNDLED_PDFS = 200
 # A browser holds a download in memory until it is complete.
 MAX_ARCHIVE_ENTRIES = 1_000_000
 STATES_PAGE_BYTES = 4 * 1024 * 1024
+# A certificate mostly waits for a validator, and several together take no longer than one PDF.
+_CERTIFICATES_AT_ONCE = 16
 ZIP = "application/zip"
 _SET_ASIDE = "the gateway has set this trip aside after an error"
 _OCTETS = "application/octet-stream"
@@ -177,10 +180,14 @@ async def get_certificates(
     corridor = await fetch_corridor(gateway.pool) if index else None
 
     async def files() -> Files:
-        for trip in trips:
-            async for name, data in _files_of(gateway, caller, trip, (language, second, annex) if pdf else None, index):
-                trip.files.append(name)
-                yield name, data
+        pdf_options = (language, second, annex) if pdf else None
+        for batch in batched(trips, 1 if pdf else _CERTIFICATES_AT_ONCE, strict=False):
+            async with gateway.work.documents.slot(caller):
+                made = await asyncio.gather(*(_files_of(gateway, caller, trip, pdf_options, index) for trip in batch))
+            for trip, own in zip(batch, made, strict=True):
+                trip.files += own
+                for file in own.items():
+                    yield file
         missing = [f"{trip.mrn}: {trip.problem}\n" for trip in trips if trip.problem]
         missing += (f"{mrn}: {_SET_ASIDE}, so it may not match your filters\n" for mrn in unreadable)
         if missing:
@@ -197,24 +204,23 @@ async def _files_of(
     trip: BundledTrip,
     pdf_options: tuple[str, str | None, bool] | None,
     is_indexed: bool,
-) -> Files:
-    """Yield a trip's certificate and its PDF. If one cannot be made, note why in the trip."""
+) -> dict[str, bytes]:
+    """Return a trip's certificate and its PDF by name. If one cannot be made, note why in the trip."""
+    files = {}
     try:
         with gateway.unreadable.skipping(movement_key(trip.mrn)):
             await check_sees_movement(gateway, caller, trip.mrn)  # the caller may have been replaced meanwhile
-            async with gateway.work.documents.slot(caller):
-                certificate = await requested_certificate(gateway, caller, trip.mrn)
-                if is_indexed:
-                    trip.assessment = await assessment_of(gateway, certificate)
-            yield f"{trip.mrn}{SUFFIX}", certificate
+            certificate = await requested_certificate(gateway, caller, trip.mrn)
+            if is_indexed:
+                trip.assessment = await assessment_of(gateway, certificate)
+            files[f"{trip.mrn}{SUFFIX}"] = certificate
             if pdf_options is not None:
-                async with gateway.work.documents.slot(caller):
-                    printed = await render_pdf(gateway, certificate, *pdf_options)
-                yield f"{trip.mrn}.pdf", printed
-            return
+                files[f"{trip.mrn}.pdf"] = await render_pdf(gateway, certificate, *pdf_options)
+            return files
         trip.problem = _SET_ASIDE
     except Problem as problem:
         trip.problem = problem.detail or problem.code
+    return files
 
 
 @router.get(
