@@ -156,5 +156,6 @@ nav:
       - contribute/writing-a-contract.md
       - model/README.md
       - contribute/benchmarks.md
+      - contribute/waiting.md
       - contribute/bounds.md
       - reference/earlier-contracts.md
