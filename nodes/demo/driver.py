@@ -64,7 +64,7 @@ class Driver(ABC):
                 await steps[state]()
             except RejectedStatement as error:
                 somebody_was_first = error.outcome in ("movement_transition_not_allowed", "finding_not_open")
-                if not somebody_was_first:
+                if not somebody_was_first or (await self._record())["state"] == state:
                     raise
 
     async def load(self) -> None:

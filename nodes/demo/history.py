@@ -1,8 +1,8 @@
 """Gives a new demo network some weeks of simulated traffic, before its validators first start.
 
 The trips are those of the live traffic, run on a simulated clock against the contracts. Their signed statements become
-the first blocks of every validator's Raft log, and the genesis record is dated before them. So each validator verifies
-and executes the history like any other block, and an audit of the archive passes. Only the times are made up.
+the first blocks of every validator's Raft log, and the genesis record is dated before them. The history is verified
+and executed like any other block, so an audit of the archive passes. Only the times are made up.
 """
 
 import asyncio
@@ -11,7 +11,6 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from comity._api.client.http import RejectedStatement
-from comity._consensus.messages import Entry, HardState
 from comity._contracts.catalogue import read_record
 from comity._contracts.execute import BlockExecution, genesis_state
 from comity._contracts.kernel.outcome import Outcome
@@ -19,22 +18,15 @@ from comity._contracts.kernel.parameters import decode_parameter, parameter_key
 from comity._ledger.algorithms import ES256, PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.tlog.entry import Genesis
-from comity._nodes.config import load_validator_config
 from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.authoring.scenario import Authority, Scenario, Truck
 from comity._nodes.demo.pictures import hash_of, picture
 from comity._nodes.demo.practice_lot import carry_lot, declare_lot, lots_of
 from comity._nodes.demo.traffic import BROKEN, DIFFERS, TARE_G, TrafficGenerator, TrafficTiming, Trip
 from comity._nodes.setup.provisioning.rehearsal_network import Network
-from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.indexes.block_indexes import open_all_indexes
-from comity._nodes.validator.membership.identity import load_identity
-from comity._nodes.validator.ordering.blocks import encode_block
-from comity._nodes.validator.storage.open_stores import open_stores
 
 DAY_S: Final = 86_400
 _SEED: Final = 2025
-_TERM: Final = 1
 # Minutes that pass before each step, from and to. Any other step joins the block of the one before it.
 _MINUTES: Final = {
     "escort.plan": (5, 15),
@@ -69,8 +61,8 @@ class RecordedTraffic(TrafficGenerator):
         )
         genesis = Genesis.decode(raw)
         self.blocks: list[tuple[int, list[bytes]]] = []
-        # The photos to upload: the authority, the picture's name and text, and the statement that refers to it.
-        self.photos: list[tuple[str, str, str, str]] = []
+        # The photos to upload, each with a statement that refers to it, by authority and picture.
+        self.photos: dict[tuple[str, str], tuple[bytes, str]] = {}
         self.envelopes: dict[str, bytes] = {}  # to upload, by UCR
         self._network = network
         self._state = genesis_state(genesis)
@@ -104,11 +96,10 @@ class RecordedTraffic(TrafficGenerator):
     async def photographed(
         self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
     ) -> None:
-        text = f"{subject} {kind}"
-        statement_id = await self.submit(
-            who, ground, kind, subject, {**payload, "photo_sha256": hash_of(picture(name, text))}
-        )
-        self.photos.append((ground, name, text, statement_id))
+        # All trips share a few photos, because copying hundreds would occupy the gateways for minutes.
+        photo = picture(name, ground)
+        statement_id = await self.submit(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
+        self.photos.setdefault((ground, name), (photo, statement_id))
 
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
         contract = "escort" if collection == "movements" else "declaration"
@@ -169,22 +160,6 @@ class RecordedTraffic(TrafficGenerator):
         await self.submit(
             authority.registrar, authority.name, "governance.propose", f"{authority.name}/demo-1", payload
         )
-
-    def write(self) -> None:
-        """Store the blocks as the committed beginning of each validator's Raft log."""
-        proposer = self._network.validators[0].name
-        entries = [
-            Entry(_TERM, index, data=encode_block(proposer, time_ms, statements))
-            for index, (time_ms, statements) in enumerate(self.blocks, 1)
-        ]
-        for validator in self._network.validators:
-            config = load_validator_config(validator.config)
-            stores = open_stores(config, load_identity(config), Environment(), open_indexes=open_all_indexes)
-            try:
-                stores.order.write(HardState(_TERM, None, len(entries)), entries, sync=True)
-            finally:
-                stores.order.close()
-                stores.ledger.close()
 
     @property
     def size(self) -> int:

@@ -47,6 +47,7 @@ from comity._nodes.demo.dashboard import Dashboard
 from comity._nodes.demo.endings import ending_signals, on_closed_output
 from comity._nodes.demo.founding import found_network, pilot_scenario
 from comity._nodes.demo.history import DAY_S, RecordedTraffic
+from comity._nodes.demo.history_store import store_history
 from comity._nodes.demo.mixed_fleet import attest_fleet, with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
 from comity._nodes.demo.pictures import copy_from, picture, upload_photo
@@ -159,7 +160,7 @@ async def demonstration(
         running = await ending.enter_async_context(RunningNetwork(network, root / "logs", board, lambda: None))
         _require_free_ports(running)
         running.processes.start()
-        # A validator is not ready until it has executed the history.
+        # A gateway is not ready until it has read the history.
         await running.until_ready(running.processes.processes, _HISTORY_TIMEOUT_S if history else READY_TIMEOUT_S)
         clients, copies = {}, []
         for authority in network.authorities:
@@ -185,6 +186,7 @@ async def demonstration(
         if history is not None:
             await _until_executed(running, history.size)
             await _upload_envelopes(history, running, keys)
+            await _upload_photos(history, clients)
         elif not obstacle:
             await _enrol(scenario, keys, traffic, is_new=is_new)
             await _start_documents(network, traffic)
@@ -213,8 +215,6 @@ async def demonstration(
             for name in clients
         ]
         helpers += [asyncio.create_task(copy_from(other, own)) for other, own in copies if not copying]
-        if history is not None:
-            helpers.append(asyncio.create_task(_upload_photos(history, clients)))
         try:
             yield DemoNetwork(scenario, running, keys, clients, traffic, bridge_processes, obstacle)
         finally:
@@ -248,7 +248,7 @@ async def _record_history(scenario: Scenario, keys: dict[str, PrivateKey], netwo
     await _enrol(scenario, keys, history, is_new=True)
     await _start_documents(network, history)
     await history.simulate(time.time())
-    history.write()
+    await store_history(network, history.blocks)
     return history
 
 
@@ -275,8 +275,8 @@ async def _upload_envelopes(history: RecordedTraffic, running: RunningNetwork, k
 
 
 async def _upload_photos(history: RecordedTraffic, clients: dict[str, AsyncClient]) -> None:
-    for authority, name, text, statement_id in reversed(history.photos):
-        await upload_photo(clients[authority], picture(name, text), statement_id)
+    for (authority, _), (photo, statement_id) in history.photos.items():
+        await upload_photo(clients[authority], photo, statement_id)
 
 
 async def stay_up(options: UpOptions, print_line: Callable[[str], None], stop: asyncio.Event) -> None:
