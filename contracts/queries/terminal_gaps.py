@@ -37,7 +37,7 @@ from comity._ledger.statement import Statement
 REGISTRY_WITH_STEPS = 5
 # The payload of `registry.require_steps`, which a new network signs before its first terminal.
 STEPS_REQUIRED: dict[str, Any] = {"reason": "Every terminal has its steps."}
-_KINDS_OF_TERMINAL = ("lane", "terminal", "yard", "scale", "weighbridge", "gate")
+_KINDS_OF_TERMINAL = ("lane", "terminal", "yard", "scale", "weighbridge", "gate", "elevator", "warehouse", "depot")
 _ENROL = "registry.enrol"
 # The field of the participant that each event replaces.
 _FIELD_CHANGED = {"registry.change_roles": "roles", "registry.assign_steps": "steps", "registry.assign_post": "post"}
@@ -85,8 +85,8 @@ def owner_in(terminal_id: str) -> list[str]:
 def _is_border_id(terminal_id: str, corridor: Corridor) -> bool:
     names = (name for post in corridor.posts for name in (post.code.rpartition("/")[2], *post.names.values()))
     owner = re.sub(r"-\d+$", "", "".join(owner_in(terminal_id)[:1]))
-    is_installed_lane = terminal_id.split("/")[1:2] == ["lane"]
-    return is_installed_lane or owner in (name.lower().replace(" ", "-") for name in names)
+    kind = terminal_id.split("/")[1:2]
+    return kind == ["lane"] or (kind != ["yard"] and owner in (name.lower().replace(" ", "-") for name in names))
 
 
 def gap_of(participant: Participant, corridor: Corridor) -> Gap | None:

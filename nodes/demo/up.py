@@ -50,7 +50,7 @@ from comity._nodes.demo.history import DAY_S, RecordedTraffic
 from comity._nodes.demo.history_store import store_history
 from comity._nodes.demo.mixed_fleet import attest_fleet, with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
-from comity._nodes.demo.pictures import copy_from, picture, upload_photo
+from comity._nodes.demo.pictures import copy_from, upload_photo
 from comity._nodes.demo.practice_lot import without_agencies
 from comity._nodes.demo.processes import NodeProcess, is_listening
 from comity._nodes.demo.routine import routine_steps

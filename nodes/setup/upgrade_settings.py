@@ -6,7 +6,7 @@ what the reader has made of it with what the file states.
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -88,9 +88,11 @@ def _installation(path: Path, origin: str) -> Iterator[SettingChange]:
     for program in site.programs:
         for kind in (each for each in _KINDS if each.stem == program.stem and each.advise):
             yield from _installed_program(site, program, kind, origin, f"{path}: {program.kind}.{program.name}")
-    if site.is_founded:
+    if site.is_founded:  # the file may still name the previous release's bundle
         with suppress(ConfigError):  # what this release refuses has been named above
-            yield from (SettingChange(str(path), f"{text}.") for text in Planner(site, None).concerns())
+            yield from (
+                SettingChange(str(path), f"{text}.") for text in Planner(replace(site, bundle=None), None).concerns()
+            )
 
 
 def _read_lane(file: Path) -> LaneConfig:

@@ -271,12 +271,15 @@ export class Connection {
 
   /** The id of the request with this reference, or the one that a new request of this carrier would get. */
   private async findRequest(carrier: string, reference: string, options: Abortable): Promise<string> {
-    try {
-      return (await this.read<{ subject: string }>(this.call(options), "trip", reference)).record.subject;
-    } catch (error) {
-      if (!(error instanceof NotFound)) throw error;
-      return requestId(carrier, reference);
+    const own = await requestId(carrier, reference);
+    for (const subject of new Set([own, reference])) {
+      try {
+        return (await this.read<{ subject: string }>(this.call(options), "trip", subject)).record.subject;
+      } catch (error) {
+        if (!(error instanceof NotFound)) throw error;
+      }
     }
+    return own;
   }
 
   /** A statement's subject and payload, with its request's id in place of the carrier's reference. */

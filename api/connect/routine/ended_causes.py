@@ -7,7 +7,7 @@ from comity._contracts.declaration.required_documents import declared_goods, dir
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.objections import objected_decisions_key
-from comity._contracts.escort.timeline import MAX_DECISIONS_KEPT, MISSING, TAKEN_OFF
+from comity._contracts.escort.timeline import MAX_DECISIONS_KEPT, MISSING, TAKEN_OFF, Reading
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note, notes_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.coverage import Matcher
@@ -19,6 +19,7 @@ from comity._contracts.official_documents.record import (
     OfficialDocument,
     with_replacements,
 )
+from comity._contracts.queries.endings import has_ended
 from comity._contracts.standing.returns import has_other_load
 from comity._contracts.verdict.movement import summarise
 from comity._contracts.verdict.objections import handover_ms
@@ -29,7 +30,10 @@ _PAPER_FIELDS = {"declarations", "shares", "route", "limit_s", "carrier", "recei
 
 
 def has_crossed_whole(trip: Movement, reason_code: str) -> bool:
-    """Return whether the importing side has weighed and kept the very load that the truck started with."""
+    """Return whether the importing side has weighed and kept the very load that the truck started with.
+
+    The trip must have ended there, because until then its acceptance can be reversed without a new objection.
+    """
     timeline, importer = timeline_of(trip), trip.plan.destination
     changed = {change.field for each in timeline.amendments for change in each.changes}
     is_same_load = (
@@ -41,7 +45,7 @@ def has_crossed_whole(trip: Movement, reason_code: str) -> bool:
     sealings = [each for each in timeline.steps if each.what == "sealed"]
     has_first_seals = bool(trip.seals) and len(sealings) == 1
     crossed_ms = handover_ms(trip)
-    if crossed_ms is None or timeline.custody[-1].authority != importer:
+    if crossed_ms is None or timeline.custody[-1].authority != importer or not has_ended(trip.state):
         return False
     weighings = (each for each in timeline.readings if each.authority == importer and each.mass_g is not None)
     return (
@@ -49,10 +53,15 @@ def has_crossed_whole(trip: Movement, reason_code: str) -> bool:
         and (has_first_seals or reason_code in _FORMAL_REASONS)
         and not trip.incident_count
         and not any(each.what == "sent_back" and not each.void for each in timeline.steps)
-        and any(each.recorded_ms >= crossed_ms for each in weighings)
+        and any(_is_since(each, crossed_ms) for each in weighings)
         and _is_cleared(timeline.notes, importer)
         and not summarise(trip).adverse
     )
+
+
+def _is_since(weighing: Reading, crossed_ms: int) -> bool:
+    """A reading from before the handover that arrives after it is dated at the handover."""
+    return weighing.happened_ms >= crossed_ms if weighing.event == "accept" else weighing.happened_ms > crossed_ms
 
 
 def has_only_cleared_documents(export: Declaration, mrns: Sequence[str], working: WorkingSet, now_ms: int) -> bool:

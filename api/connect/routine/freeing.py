@@ -7,7 +7,7 @@ record proves that none of them can have the goods. It does so if it takes any r
 
 | an objection no longer concerns | if |
 | --- | --- |
-| any truck | the importing side has accepted and weighed the whole load, with no finding or incident |
+| any truck | the importing side has weighed the whole load, and its trip has ended there with no finding or incident |
 | any truck | it was only about samples on documents, and the importing side has found each satisfactory |
 | any truck | it is the return of a truck for which the importing side has let the lot go on, with no new bad news |
 | a truck | that truck crossed before the goods were first loaded, on this or any earlier trip that left goods at home |
@@ -18,7 +18,7 @@ freeing went further. All other trucks stay in the officers' queue. [The audit](
 freeing with its signer.
 
 A return brings new bad news if it has a reason in words, or a grave one that the decision did not have. So does any
-finding, sample or incident after the decision.
+finding, sample, incident or amendment after the decision. A refused import counts as a decision for `health`.
 
 A load whose seals were exchanged never counts as whole, and one without seals only if the objection's reason was
 `document_missing`, `quota` or `trader_request`. The connector leaves an export's documents to officers if one of them
@@ -44,9 +44,12 @@ from comity._contracts.escort_views.objections import trucks_in_doubt
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.standing.returns import STEPS_HOME, goods_left_ms, loading_ms
 from comity._contracts.verdict.objections import handover_ms
+from comity._contracts.verdict.table import ORDINARY, TOPICS
 
 _KIND_OF_DECISION = {"handover_refused": objections.TURNED_AWAY, "sent_back": objections.SENT_HOME}
-_ORDINARY_REASONS = {"document_missing", "quota", "trader_request", "inspection"}
+_ORDINARY_REASONS = {code for code, grade in TOPICS["reason"].values.items() if grade is ORDINARY}
+# `other` stands for a reason in words, which may say anything.
+_HARMLESS_REASONS = (_ORDINARY_REASONS - {"other"}) | {"document_missing"}
 _ENDED = "Routine step: every objection has ended, or was answered for the same truck."
 _CLEAR = "Routine step: these trucks cannot have the goods, or were freed of them before."
 
@@ -120,7 +123,7 @@ class LotJudge:
         steps = [each for each in timeline.steps if each.what in STEPS_HOME]
         *earlier, last = (each for each in self._objections.listed if each.mrn == mrn)
         is_return = objection == last and bool(steps) and steps[-1].what == "returned"
-        if not is_return or timeline.rulings or timeline.amendments or any(each.void for each in timeline.steps):
+        if not is_return or timeline.rulings or any(each.void for each in timeline.steps):
             return objection.number
         refusals = [
             each for each in self.export.all_imports if possibly_refuses(each) and mrn in (each.movements or ())
@@ -133,9 +136,10 @@ class LotJudge:
             return objection.number
         notes = (each for each in timeline.notes if each.result == "findings" or each.status)
         news_ms = [each.recorded_ms for each in notes] + [each.recorded_ms for each in timeline.findings]
-        news_ms += [each.time_ms for each in trip.incidents]
-        # An empty code stands for a reason in words, which may say anything.
-        known_reasons = _ORDINARY_REASONS.union(filter(None, (each.reason_code for each in earlier)))
+        news_ms += [each.time_ms for each in trip.incidents] + [each.recorded_ms for each in timeline.amendments]
+        known_reasons = _HARMLESS_REASONS.union(each.reason_code for each in earlier) - {"", "other"}
+        if refusals:  # the record keeps no reason of a refusal, and this is the usual one
+            known_reasons.add("health")
         is_repeated = objection.reason_code in known_reasons and max(news_ms, default=0) <= decided_ms
         return decision if is_repeated else objection.number
 

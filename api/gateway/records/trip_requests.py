@@ -7,7 +7,7 @@ from comity._api.gateway.access.viewers import RECORDS_PER_QUERY, Principal
 from comity._api.gateway.core import Gateway
 from comity._api.protocol.problems import Problem
 from comity._contracts.equipment.subjects import ledger_subject
-from comity._contracts.escort.trip_request import REQUESTED, Trip
+from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.trip_references import reference_of, request_id
 from comity._contracts.queries.mentions import SUBJECT
@@ -29,8 +29,8 @@ async def meant_subject(gateway: Gateway, caller: Principal, contract: str, type
         return own
     found = (await gateway.pool.find(SUBJECT, typed, b"", RECORDS_PER_QUERY)).found
     raws = await gateway.pool.records([each.key for each in found if each.key.startswith(Trip.key(""))])
-    requests: list[Trip] = [*gateway.unreadable.map(raws, Trip.decode).values()]
-    fitting = [each for each in requests if each.state == REQUESTED] or requests
+    # Preferring an open one would let a repeated command decline another carrier's request.
+    fitting: list[Trip] = [*gateway.unreadable.map(raws, Trip.decode).values()]
     if len(fitting) > 1:
         choices = ", ".join(f"{each.subject} ({each.carrier})" for each in fitting)
         raise Problem("bad_request", f"several carriers have a request {typed}: name one of {choices}")

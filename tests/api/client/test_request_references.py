@@ -53,7 +53,9 @@ def test_two_carriers_use_one_order_number(world):
         officer.trip("1001").get()
 
     command(world, SILK, "movement", "withdraw-request", "1001")
-    mrn = officer.plan(request="1001", **ROUTE).statement.sub
+    with pytest.raises(Exception, match="several carriers"):
+        officer.trip("1001").decline(reason_code="data_error")
+    mrn = officer.plan(request=request_id(STEPPE, "1001"), **ROUTE).statement.sub
 
     assert steppe.trip("1001").get()["mrn"] == mrn
     assert [each.request for each in steppe.trips(vehicle="KZ/301REF16")] == ["1001"]

@@ -133,7 +133,8 @@ def test_an_installations_programs_are_checked_and_nothing_is_written():
 def test_an_older_installation_is_told_which_setting_its_customs_lane_lacks():
     Path("ru-fts", NEW_INSTALLATION).unlink()
     before = changes_in(FILE, ORIGIN)
-    FILE.write_text(FILE.read_text().replace("customs_lane = true", "", 1))
+    Path("previous.tar").write_bytes(b"another release")
+    FILE.write_text('bundle = "previous.tar"\n' + FILE.read_text().replace("customs_lane = true", "", 1))
 
     [change] = (each for each in changes_in(FILE, ORIGIN) if each not in before)
 

@@ -10,6 +10,7 @@ from tests.support.harnesses.memory_post import (
     CN,
     CN_SYSTEM,
     FAR,
+    GATE,
     KZ,
     KZ_SYSTEM,
     NEWEST_ESCORT,
@@ -283,19 +284,6 @@ def test_new_bad_news_needs_a_new_answer(post, news):
     assert next_verdict(post, ucr) == "not_yet"
 
 
-def test_a_routine_closing_is_no_answer_to_a_later_return(post):
-    ucr = post.declare(300)
-    mrn = turned_away(post, ucr, PAPERS)
-    post.do("offer", KZ, mrn, post.weighed(mrn, 45, photo_sha256=c.PHOTO))
-    post.do("accept", FAR, mrn, post.weighed(mrn, 45))
-    assert free_routinely(post, ucr)["close"]
-
-    post.do("send_back", CN, mrn, HEALTH)
-    go_home(post, mrn)
-
-    assert next_verdict(post, ucr) == "not_yet"
-
-
 @pytest.mark.parametrize(("system", "expected"), [(CN_SYSTEM, "yes"), (KZ_SYSTEM, "not_yet")])
 def test_only_the_importing_sides_clerk_signs(tmp_path, monkeypatch, system, expected):
     with post_with_clerk(tmp_path, monkeypatch, escort=NEWEST_ESCORT) as post:
@@ -341,3 +329,45 @@ def test_it_frees_no_refused_load_on_a_second_attempt(count):
                 free_routinely(story.post, ucr)
 
         assert not story.play(connect), seed
+
+
+def test_an_acceptance_that_is_reversed_as_an_error_has_closed_nothing(post):
+    ucr = post.declare(300)
+    mrn = turned_away(post, ucr)
+    post.do("offer", GATE, mrn, post.weighed(mrn, 45, photo_sha256=c.PHOTO))
+    post.do("accept", FAR, mrn, post.weighed(mrn, 45))
+    free_routinely(post, ucr)
+    post.do("send_back", CN, mrn, {"reason_code": "data_error"})
+    go_home(post, mrn)
+    free_routinely(post, ucr)
+
+    assert next_verdict(post, ucr) == "not_yet"
+
+
+def test_a_weighing_from_before_the_objection_proves_nothing_if_it_arrives_late(post):
+    ucr = post.declare(300)
+    mrn = post.trip(ucr, "offered", seals=[])
+    post.wait(600)
+    post.do("refuse_handover", CN, mrn, PAPERS)
+    post.wait(3600)
+    post.do("offer", KZ, mrn, post.weighed(mrn, 45, photo_sha256=c.PHOTO))
+    post.do("accept", CN, mrn, {"seals": [], "not_weighed": "The scale is down."})
+    post.do("read", FAR, mrn, {"mass_g": 45 * T}, age_s=3900)
+    post.do("arrive", FAR, mrn, {})
+    post.do("unload", CN, mrn, {"as_declared": True, "seals": []})
+    free_routinely(post, ucr)
+
+    assert (post.movement(mrn).state, next_verdict(post, ucr)) == ("discharged", "not_yet")
+
+
+def test_a_refused_truck_that_returns_for_health_brings_no_news(post):
+    ucr = post.declare(300)
+    mrn = post.trip(ucr, "at_border")
+    post.do("amend", KZ, mrn, {"vehicle": "KZ/778ABC18", "reason_code": "data_error"})
+    post.wait(60)
+    refuse(post, ucr, mrn)
+    let_lot_go_on(post, ucr)
+    go_home(post, mrn, HEALTH)
+    free_routinely(post, ucr)
+
+    assert next_verdict(post, ucr) == "yes"
