@@ -9,9 +9,7 @@ const truck = await as(KZ, "kz/truck/t-006", "unmanned.key", "kz-kgd.trust");
 const kzGate = await as(KZ, "kz/bakhty/gate-1", "kz-gate.key", "kz-kgd.trust");
 const cnGate = await as(CN, "cn/baketu/gate-1", "cn-gate.key", "cn-gacc.trust");
 const cnOfficer = await as(CN, "cn-gacc/officer", "cn-officer.key", "cn-gacc.trust");
-const route = ["KZ/BAKHTY", "CNBKT"];
-const photo = read("examples/seal.jpg"), seals = [intact("HS9000502")];
-
+const route = ["KZ/BAKHTY", "CNBKT"], photo = read("examples/seal.jpg"), seals = [intact("HS9000502")];
 await kzOfficer.plan({
   declarations: ["KZ26-TS-1"], vehicle: "KZ/502ABC18", truck: "kz/truck/t-006", containers: [],
   carrier: "kz/zhetysu-trans", receiver: "cn/baketu-logistics", exit_post: route[0], entry_post: route[1],
