@@ -33,7 +33,7 @@ class Network:
             self.ledger.under(name, version)
         for side, country in enumerate(("kz", "cn")):
             roles = {f"{country}/declarant/d-1": "declarant", f"{country}/carrier/c-1": "carrier"}
-            roles |= {f"{country}/gate/g-{number}": "terminal" for number in range(workload.GATES)}
+            roles |= {f"{country}/lane/g-{number}": "terminal" for number in range(workload.GATES)}
             roles |= {workload.truck_of(lane): "truck" for lane in range(side, LANES, 2)}
             for name, role in roles.items():
                 self.keys[name] = c.key_of(name)

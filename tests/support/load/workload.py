@@ -167,8 +167,8 @@ def _crossing(lane: int, pass_number: int, names: tuple[str, str], iat_s: int) -
     body = f"26{here}{serial:012}A"
     mrn = f"{body}{iso6346_check_digit(body)}"
     truck = truck_of(lane)
-    gate = f"{here.lower()}/gate/g-{lane // 2 % GATES}"
-    gate_there = f"{there.lower()}/gate/g-{lane // 2 % GATES}"
+    gate = f"{here.lower()}/lane/g-{lane // 2 % GATES}"
+    gate_there = f"{there.lower()}/lane/g-{lane // 2 % GATES}"
     seal = f"S{serial:010}"
     readings = [{"id": seal, "state": "intact"}]
     photo = hashlib.sha256(mrn.encode()).digest()
@@ -281,7 +281,7 @@ class Workload:
             items.append((side, f"{self._signers.names[side]}/system", "customs.system"))
             items.append((side, f"{prefix}/declarant/d-1", "declarant"))
             items.append((side, f"{prefix}/carrier/c-1", "carrier"))
-            items += [(side, f"{prefix}/gate/g-{number}", "terminal") for number in range(GATES)]
+            items += [(side, f"{prefix}/lane/g-{number}", "terminal") for number in range(GATES)]
         items += [(lane % 2, truck_of(lane), "truck") for lane in range(self._lanes)]
         signed = self._map(partial(_sign_enrolment, self._signers), items)
         self.taken += len(signed)

@@ -42,7 +42,7 @@ async def first_bundle_only(self, peer):
 Backfill._take_from = first_bundle_only
 """
 UNTIL_PLANNED = 6
-GATE = "kz/gate/g-0"
+GATE = "kz/lane/g-0"
 
 
 async def send(network, name, raws):
