@@ -6,8 +6,8 @@ execution applies it once. The sender gets a response within a limited time: the
 committed now and which authority is missing.
 
 The leader proposes at most one block per `block_interval_ms`, with at most `blocks_in_flight` blocks not yet executed.
-While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full, and up to five
-times that after a large block. So under load, blocks grow instead of queues.
+While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. So under load,
+blocks grow instead of queues.
 
 Over a long link the last block is hardly ever final, so only the rate of statements sets the interval, and a round
 trip's worth of blocks may be in flight. Statements wait here until the link has room (`backlog`), and senders are told
@@ -49,9 +49,6 @@ KEEP_S = 20.0
 FORWARD_MAX_BYTES = 1024 * 1024
 # At one statement per this many ms (300 a second), the interval between blocks reaches its maximum.
 FULL_LOAD_MS_PER_STATEMENT = 3.3
-# A larger block that is slow to become final means that the validators are saturated, so the next may wait longer.
-_CROWDED_BLOCK_STATEMENTS = 10
-_LONGEST_STRETCH = 5
 # The leader caches this many rejections, so that a statement forwarded twice is not executed twice.
 REJECTION_CACHE_SIZE = 20_000
 
@@ -455,8 +452,7 @@ class StatementQueue:
         # Over a long link, a block that is not final says nothing about the load.
         busy = (self._in_flight or not self._all_final()) and self._round_trip_s() * 1000 < tuning.block_interval_ms
         if busy and len(self._unproposed) < tuning.block_max_statements:
-            stretch = min(max(1, self._last_count / _CROWDED_BLOCK_STATEMENTS), _LONGEST_STRETCH)
-            return max(tuning.block_interval_ms, stretch * tuning.block_interval_max_ms)
+            return max(tuning.block_interval_ms, tuning.block_interval_max_ms)
         crowded_ms = math.sqrt(self._last_count * FULL_LOAD_MS_PER_STATEMENT * tuning.block_interval_max_ms)
         return max(tuning.block_interval_ms, min(crowded_ms, tuning.block_interval_max_ms / 2))
 

@@ -333,15 +333,15 @@ async def test_when_statements_come_fast_blocks_come_less_often(statements: int,
     assert desk.proposals._interval_ms() == pytest.approx(interval_ms, rel=0.01)
 
 
-@pytest.mark.parametrize(("statements", "interval_ms"), [(1, 120), (10, 120), (20, 240), (400, 600)])
-async def test_the_next_block_waits_longest_until_the_last_one_is_final(statements: int, interval_ms: int) -> None:
+@pytest.mark.parametrize("statements", [1, 400])
+async def test_the_next_block_waits_longest_until_the_last_one_is_final(statements: int) -> None:
     desk = Desk(tuning=Tuning())
     desk.submit(*(b"%d" % number for number in range(statements)))
     await desk.run(0.05)
-    assert desk.proposals._interval_ms() == interval_ms
+    assert desk.proposals._interval_ms() == 120
     desk.proposals.block_executed("kz-kgd-1", NOW_MS)
     desk.all_final = False
-    assert desk.proposals._interval_ms() == interval_ms
+    assert desk.proposals._interval_ms() == 120
 
 
 async def test_a_block_that_is_full_does_not_wait_to_get_larger() -> None:
