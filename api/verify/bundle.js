@@ -8,6 +8,7 @@ const [END_SIGNATURE, ENTRY_SIGNATURE, HEADER_SIGNATURE] = [0x06054b50, 0x02014b
 const [END_BYTES, ENTRY_BYTES, HEADER_BYTES] = [22, 46, 30];
 const MAX_COMMENT_BYTES = 0xffff;
 const MAX_DIRECTORY_BYTES = 4 * 1024 * 1024;
+const MANY_ENTRIES = 0xffff; // the true count is in another record
 const [STORED, DEFLATED] = [0, 8];
 
 /** @typedef {{ name: string, method: number, size_bytes: number, offset: number }} Member */
@@ -39,19 +40,21 @@ async function directoryOf(file) {
     });
     at += ENTRY_BYTES + name + extra + comment;
   }
+  // A damaged length skips the entries that follow it.
+  if (![members.length, MANY_ENTRIES].includes(tail.getUint16(end + 10, true))) throw new RangeError("entries lost");
   return members;
 }
 
 /**
  * Return the members to verify, or null if the file is no bundle. The index proves nothing, and is left out.
- * @param {Blob} file
+ * @param {File} file
  */
 export async function bundleMembers(file) {
   // A ZIP file is recognised by its end, which may also be appended to a PDF.
   if ((await file.slice(0, 2).text()) !== "PK") return null;
   const all = await directoryOf(file).catch(() => null);
   const members = all?.filter(({ name }) => name !== INDEX && !name.endsWith("/"));
-  if (!members) return null;
+  if (!members) return [{ name: file.name, method: -1, size_bytes: 0, offset: 0 }]; // reported as unreadable
   return !members.length || members.some(({ name }) => name.endsWith(".crossing") || name === MISSING) ? members : null;
 }
 

@@ -410,12 +410,12 @@ def test_a_release_frees_a_truck_only_if_the_officer_says_so(computers, corridor
 
 def test_the_trade_sees_a_refusal_wherever_the_truck_is_listed(computers, corridor):
     lot = Lot(corridor, 2)
-    number = lot.refuse(lot.mrns[0])
+    lot.refuse(lot.mrns[0])
     driving = corridor.trip()
     corridor.on_the_road(driving)
     exporter = computers.enter(corridor, "declarant", link={"as": lot.record()["declarant"]}, viewport=LAPTOP)
     go(exporter, "#/declarations")
-    expect(shown_verdict(exporter, lot.ucr)).to_contain_text(f"NOT IN ORDERImport declaration {number}")
+    expect(shown_verdict(exporter, lot.ucr)).to_contain_text(f"NOT IN ORDERImport declaration {lot.ucr}")
     go(exporter, address("declaration", lot.ucr))
     expect(exporter.locator("#trucks [data-verdict] .badge")).to_have_text(["NOT IN ORDER", "IN ORDER"])
     expect(exporter.locator("[data-task]")).to_have_count(0)
@@ -436,12 +436,12 @@ def test_the_trade_sees_a_refusal_wherever_the_truck_is_listed(computers, corrid
     assert [url for url in asked if "/v1/trips" in url and "verdicts=false" not in url] == []
     carrier.select_option("[name=attention]", "1")
     expect(carrier.locator("tr", has_text=lot.mrns[1])).to_have_count(0)
-    expect(shown_verdict(carrier, lot.mrns[0])).to_contain_text(number)
-    assert number.encode() in downloaded(carrier, "button:has-text('CSV')")
+    expect(shown_verdict(carrier, lot.mrns[0])).to_contain_text(lot.ucr)
+    assert lot.ucr.encode() in downloaded(carrier, "button:has-text('CSV')")
 
     carrier.set_viewport_size(PHONE)
     go(carrier, address("movement", lot.mrns[0]))
-    expect(carrier.locator("#verdict")).to_contain_text(f"NOT IN ORDERImport declaration {number}")
+    expect(carrier.locator("#verdict")).to_contain_text(f"NOT IN ORDERImport declaration {lot.ucr}")
     expect(carrier.get_by_role("button", name="Get the certificate (PDF)")).to_be_in_viewport(ratio=1)
     assert not overflows(carrier)
     # The list has already loaded this verdict.

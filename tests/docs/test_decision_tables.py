@@ -6,6 +6,7 @@ from typing import NamedTuple
 import click
 import pytest
 
+from comity._contracts.kernel.trip_references import request_id
 from comity._nodes.cli.statements.groups import declaration, movement
 from tests.support.contracts import corridor as c
 from tests.support.contracts.corridor_files import PILOT
@@ -314,10 +315,11 @@ def test_a_request_is_planned_declined_or_withdrawn(gateway, post):
     post.govern("corridor", PILOT)
     for name in ("R-1", "R-2", "R-3"):
         gateway.must(STEPPE, f"movement request {name} {NEW_TRUCK} --empty --manned")
-    gateway.must(KZ, "movement plan --request R-1 --tare 15t")
-    gateway.must(KZ, f"movement decline-request R-2 {WHY}")
+    ids = [request_id(STEPPE, name) for name in ("R-1", "R-2", "R-3")]
+    gateway.must(KZ, f"movement plan --request {ids[0]} --tare 15t")
+    gateway.must(KZ, f"movement decline-request {ids[1]} {WHY}")
     gateway.must(STEPPE, "movement withdraw-request R-3")
-    states = [gateway.record("trip", name)["record"]["state"] for name in ("R-1", "R-2", "R-3")]
+    states = [gateway.record("trip", name)["record"]["state"] for name in ids]
     assert states == ["planned", "declined", "withdrawn"]
 
 

@@ -98,7 +98,10 @@ export function Review({
   const trial = useTrial(statements);
   const { lacking, companions, isSafe } = useActivation(statements);
   const isWithheld = lacking.length > 0 || companions.length > 0;
-  const lots = useLotQuestions(trial.results?.at(-1)?.doubts ?? []);
+  // A refresh that fails must not take away the question, and with it the officer's answer.
+  const doubts = useRef(/** @type {import("./lot-question.js").Doubt[]} */ ([]));
+  if (trial.results) doubts.current = trial.results.at(-1)?.doubts ?? [];
+  const lots = useLotQuestions(doubts.current);
   const { run, busy, error } = useAction(async () => {
     const checks = await Promise.all([mayProceed?.() ?? true, trial.stillHolds(), isSafe()]);
     if (checks.every(Boolean)) await onSign(lots.freeings);

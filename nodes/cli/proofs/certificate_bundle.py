@@ -69,10 +69,17 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
 
 
 def total_line(file: Path, members: Sequence[Verification], language: str) -> str:
-    """Count a ZIP file's members by their verdicts."""
-    counts = Counter(each.assessment.in_order if each.holds else "invalid" for each in members)
+    """Count a ZIP file's members by their verdicts. That of an outdated certificate is no longer known."""
+    counts = Counter(_standing(each) for each in members)
     numbers = {name: counts.pop(name, 0) for name in ("yes", "no", "invalid")}
     return translate(language, "bundle.total", file=str(file), all=len(members), open=counts.total(), **numbers)
+
+
+def _standing(member: Verification) -> str:
+    if not member.holds:
+        return "invalid"
+    is_outdated_yes = (member.assessment.in_order, member.assessment.current) == ("yes", "no")
+    return "outdated" if is_outdated_yes else str(member.assessment.in_order)
 
 
 def _verify_member(name: str, data: bytes, context: Context) -> Verification:

@@ -70,8 +70,14 @@ class MemoryCommands:
         return {"record": self.ledger.view(mrn)}
 
     def record(self, contract, subject):
+        if f"{contract}/{subject}" not in self.ledger.state.records:
+            raise NotFound("not_found", {})
         record_type, record = read_record(contract, self.ledger.state.records[f"{contract}/{subject}"])
         return {"record": record_type.view(record)}
+
+    def _trial(self, *_):
+        """This gateway predicts nothing."""
+        return {}
 
     def _view(self, *_):
         """This gateway has no lanes to hold a truck at, so the ledger alone decides."""

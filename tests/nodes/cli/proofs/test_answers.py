@@ -2,11 +2,14 @@
 
 import json
 import zipfile
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.journey.file import encode_journey
+from comity._nodes.cli.proofs.certificate_bundle import total_line
 from tests.support.certificates.form import NamedPost
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
@@ -150,6 +153,15 @@ def test_a_zip_file_lists_only_what_is_not_in_order_and_ends_with_a_total(verify
     )
     assert f"{names['yes']}: crossing" in verbose
     assert len(json.loads(verify("month.zip", "--json").stdout)["proofs"]) == 4
+
+
+def test_the_total_does_not_count_an_outdated_certificate_as_in_order():
+    def member(current):
+        return SimpleNamespace(holds=True, assessment=SimpleNamespace(in_order="yes", current=current))
+
+    total = total_line(Path("month.zip"), [member("yes"), member("no")], "en")
+
+    assert "in order: 1; not in order: 0; not yet, or not shown: 1" in total
 
 
 @pytest.mark.parametrize("kept_bytes", [2, 500, -1])
