@@ -12,10 +12,7 @@ from tests.support.manual.tutorial import DOCS, terminals
 
 PAGE = DOCS / "start" / "own-border.md"
 HEAVY_TRUCK = """
-cp practice/network/policy/kz-kgd.trust .
-cp practice/network/authorities/kz-kgd/system.key .
-export GATEWAY=$(comity context show kz-officer --field gateway)
-for truck in 044:44t 045:45t; do
+for truck in 042:42t 044:44t 045:45t; do
   comity movement plan --empty --vehicle KZ/${truck%:*}ABC18 --manned --tare ${truck#*:} \\
     --carrier kz/zhetysu-trans -c kz-officer
   comity movement start ${truck%:*}ABC18 -c kz-officer
@@ -58,8 +55,8 @@ def lane():
 @pytest.mark.processes
 def test_the_limit_answers_no_for_45_tonnes(tmp_path):
     with terminals(tmp_path) as reader, lane() as (address, messages):
-        reader.run(f"{HEAVY_TRUCK}LANE={address} python docs/examples/mass_limit.py\n")
+        reader.run(f"{HEAVY_TRUCK}python docs/examples/mass_limit.py $COMITY_CONTEXTS/kz-system.toml {address}\n")
 
     reader_name = re.search(r'name = "(\w+)", kind = "message"', PAGE.read_text())[1]
     assert {path for path, _ in messages} == {f"/{reader_name}"}
-    assert {each["plate"]: each["answer"] for _, each in messages} == {"KZ/044ABC18": "yes", "KZ/045ABC18": "no"}
+    assert {each["plate"]: each["answer"] for _, each in messages} == {"KZ/042ABC18": "yes", "KZ/045ABC18": "no"}

@@ -50,7 +50,11 @@ ALARM_BUGS = {
 HOLD_BUGS = {
     "resuming lifts a recall's hold": (holds_lifted_by, 'hold.kind == "officer"', 'hold.kind != "alarm"'),
     "a hold does not spread": (TruckHolds.spread, "for hold in holds:", "for hold in ():"),
-    "a gateway reads nothing back": (LedgerHolds._begin_restoring, "- READ_BACK_S", "+ READ_BACK_S"),
+    "a gateway reads nothing back": (
+        LedgerHolds._begin_restoring,
+        "1)).next",
+        "1)).next; return LogPosition(end, end)",
+    ),
     "a lane takes any list for current": (StatusReporter.report, 'not answer.get("current", True)', "False"),
     "what cannot be listed is empty": (matching, "except FileNotFoundError:", "except OSError:"),
 }
