@@ -29,6 +29,8 @@ const IS_DESTRUCTIVE = /^(abort|end$|reject|refuse|invalidate|withdraw|revoke|su
 
 /** What a review rests on: the record, and the holds that signing would lift. */
 function fingerprint({ record, hold }, kind) {
+  // A lot changes with every truck. A freeing names the objections that it answers, and the ledger compares those.
+  if (kind === "declaration.free_trucks") return "";
   const lifted = (hold?.holds ?? []).filter(({ lifted_by }) => lifted_by.includes(eventOf(kind)));
   return (
     JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value)) + lifted.map(({ id }) => id)
