@@ -30,8 +30,8 @@ def test_the_task_shows_the_objection_and_frees_the_trucks(computers, console, c
     expect(page.locator("#decision")).to_contain_text(returned)
     expect(page.locator("#decision")).to_contain_text(waiting)
     page.locator("label.choice", has_text=choice).click()
-    page.click("[data-review]")
     post.trip(ucr, "started")  # the lot goes on meanwhile
+    page.click("[data-review]")
     confirm(page)
 
     assert verdict(post, waiting) == "yes"
