@@ -39,7 +39,7 @@ def _asks_again(found):
 
 EXEMPTIONS = (
     Exemption(
-        "a yard without a place of its own",
+        "a yard without a place of its own, or at a rival's",
         "counts as the yard of every trip at its post while one of its steps is due, and can report on any trip "
         "for which it signed then. "
         "[Give every yard a place](../reference/terminals.md#what-a-yard-may-send).",
@@ -47,7 +47,10 @@ EXEMPTIONS = (
         lambda found: found.sender.sort == "placeless",
     ),
     Exemption("a terminal without steps", "counts as a customs lane, until its registrar requires steps."),
-    Exemption("any firm", "can take a rival's UCR, request reference or seal number first. The rival is rejected."),
+    Exemption(
+        "any firm",
+        "can be the first to use a UCR or a seal number. Whoever comes second is rejected, and uses another.",
+    ),
     Exemption(
         "an agency",
         "issues and decides on anybody's documents of its own kinds, for its own side.",
