@@ -20,6 +20,9 @@ class BorderClient:
         self.post, self.document_version, self.payloads = MemoryPost(), required_versions()["document"], []
         self.mrn = self.post.trip(self.post.declare(), "at_border")
 
+    def _trial(self, *_):
+        return {}
+
     def status(self):
         authorities = [{"name": "kz-kgd", "country": "KZ"}, {"name": "cn-gacc", "country": "CN"}]
         return {"genesis_sha256": "00" * 32, "authorities": authorities}
