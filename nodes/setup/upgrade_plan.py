@@ -29,7 +29,7 @@ from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, REQUIRE
 # The last release that made validators rebuild an index, and the versions of the lists, the look-up index and the
 # Unicode tables that it brought. A test compares those with the present ones.
 INDEXES_RELEASE = "0.15.0"
-INDEX_VERSIONS = (21, 10, "16.0.0")
+INDEX_VERSIONS = (21, 11, "16.0.0")
 # Measured on a new validator: see "Repair" in docs/contribute/benchmarks.md.
 _REBUILD_S_PER_ENTRY = 0.000343
 # From this version on, an approved proposal gets its blocks even without traffic.

@@ -30,8 +30,10 @@ def test_suggested_commands_are_quoted_for_any_folder_name(tmp_path: Path) -> No
     assert [each[:4] for each in commands] == [
         *[["comity", "validator", "run", "--config"]] * 2,
         *[["comity", "gateway", "run", "--config"]] * 2,
+        *(["comity", "enrol", "--participant", f"{side}/officer"] for side in ("kz-kgd", "cn-gacc")),
     ]
-    assert all(Path(each[4]).is_file() and folder in Path(each[4]).parents for each in commands)
+    files = [Path(each[5 if each[1] == "enrol" else 4]) for each in commands]
+    assert all(file.is_file() and folder in file.parents for file in files)
 
 
 @pytest.mark.parametrize(

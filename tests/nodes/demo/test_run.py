@@ -51,7 +51,7 @@ def test_a_failed_step_is_named_and_fails_the_run(
     def fail(*_: object, **__: object) -> None:
         raise OSError("no space left on device")
 
-    monkeypatch.setattr("comity._nodes.demo.checks.online.init_network", fail)
+    monkeypatch.setattr("comity._nodes.demo.checks.online.found_network", fail)
     out = tmp_path / "out"
     assert run_demo(DemoOptions(out=out, json=True)) == 1
     shown = capsys.readouterr()
@@ -67,7 +67,7 @@ def test_the_report_is_written_on_every_machine_whatever_its_usual_encoding(
     def fail(*_: object, **__: object) -> None:
         raise OSError("磁盘已满")
 
-    monkeypatch.setattr("comity._nodes.demo.checks.online.init_network", fail)
+    monkeypatch.setattr("comity._nodes.demo.checks.online.found_network", fail)
     monkeypatch.setattr(io, "text_encoding", lambda encoding, stacklevel=2: encoding or "ascii")
     assert run_demo(DemoOptions(out=tmp_path / "out", json=True)) == 1
     assert "磁盘已满" in (tmp_path / "out" / "report.json").read_text(encoding="utf-8")

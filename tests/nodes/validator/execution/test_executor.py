@@ -3,6 +3,7 @@
 import dataclasses
 from collections.abc import Callable
 from pathlib import Path
+from random import Random
 from unittest.mock import Mock
 
 import pytest
@@ -427,8 +428,8 @@ def test_nothing_is_signed_after_a_table_file_was_deleted(tmp_path: Path) -> Non
     (first,) = run(WORLD.node(store=store), block(statement))
     # Enough in the same index for tables of its own, which no start has a reason to open.
     for size in (20_000, 40_000):
-        store.write({CTI + bytes((number,)) * 17: bytes(size) for number in range(256)})
-        store._database.compact_range()
+        store.write({CTI + bytes((number,)) * 17: Random(number).randbytes(size) for number in range(256)})
+        store._database.compact_range(start=b"\x00", stop=b"\xff")
     store.close()
     store = LevelDBStore(tmp_path)
     node = WORLD.node(store=store)
