@@ -9,7 +9,7 @@ from urllib.request import urlopen
 from comity.client import connect
 
 LIMIT_G = 44_000_000
-TOLERANCE_G = LIMIT_G * 30 // 1000  # the lane accepts this much more than the record has, with the widest default
+TOLERANCE_G = 2_000_000  # more than the lane accepts above the record by default, for goods and fuel together
 context, lane = tomllib.loads(Path(sys.argv[1]).read_text()), sys.argv[2]
 customs = connect(context["gateways"], participant=context["as"], key=context["key"], trust=context["policy"])
 for state in ("started", "at_border"):

@@ -60,7 +60,9 @@ def test_python_names_the_trucks_that_a_list_frees(officer, arguments, trial, ex
     answer_trials(officer, trial)
     with warnings.catch_warnings(record=True, action="always") as caught:
         officer.declaration(c.UCR).assign_import(number=number(1), movements=[], **arguments)
-    for warning, part in zip(caught, expected, strict=True):
+    # The collector may warn of what an earlier test has left open.
+    own = [each for each in caught if each.category is not ResourceWarning]
+    for warning, part in zip(own, expected, strict=True):
         assert part in str(warning.message)
 
 
@@ -68,6 +70,7 @@ def test_python_names_the_trucks_that_a_list_frees(officer, arguments, trial, ex
 def officer():
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
         officer._send = Mock(side_effect=lambda statement, *_, **__: Result(statement, 1, b"", None, (), None, None))
+        officer._has_compared_authority = True  # there is no gateway to ask
         yield officer
 
 
