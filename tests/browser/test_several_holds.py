@@ -1,5 +1,7 @@
 """Any one of a truck's holds can be lifted alone, and a review names every stop that its signature ends."""
 
+from datetime import datetime, timedelta, timezone
+
 import pytest
 from playwright.sync_api import expect
 
@@ -81,6 +83,7 @@ def test_the_review_of_a_ruling_says_that_the_stop_ends_and_the_hold_stays(conso
     mrn = post.trip(post.declare(), "started")
     post.wait(DAY)
     console.gateway.submit(console.gateway.sign("incident", mrn, code="customs_hold", note="Court order"))
+    post.wait(120)  # the form takes whole minutes
     if is_proposed:
         post.do("rule", CN, mrn, {"result": "departing", "happened_ms": post.now_ms, **WHY})
     page = console.enter(computers, KZ, f"sign/escort.rule/{mrn}")
@@ -88,7 +91,8 @@ def test_the_review_of_a_ruling_says_that_the_stop_ends_and_the_hold_stays(conso
         page.check("[data-name='#terms'][value=theirs]")
     else:
         page.check("[data-name=result][value=departing]")
-        page.get_by_role("button", name="Now").click()
+        at_post = datetime.fromtimestamp(post.now_ms // 1000, timezone(timedelta(hours=5)))
+        page.fill("input[type=datetime-local]", f"{at_post:%Y-%m-%dT%H:%M}")
     give_reason(page, "checked")
 
     page.click("[data-review]")
