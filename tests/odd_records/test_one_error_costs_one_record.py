@@ -333,7 +333,7 @@ def test_a_referral_that_fails_stays_due_and_stops_no_other(post, monkeypatch):
     keys = [f"escort/{post.trip(post.declare(), 'started')}" for _ in range(2)]
     agenda = Agenda(post.store)
     started = {"contract": "escort", "kind": "escort.start", "state": "started", "time_ms": post.now_ms}
-    agenda.follow(SimpleNamespace(key=key, **started) for key in keys)
+    agenda.follow(SimpleNamespace(key=key, record=None, **started) for key in keys)
     plant(monkeypatch, records.Records, "get", keys[0])
     post.connect()
     assert agenda.taken_since(0) == keys[:1]
