@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from comity._contracts.declaration.newest import MAX_DOCUMENTS
-from tests.api.lodging.files import FORMATS, JSON
+from tests.support.formats.lodged_files import FORMATS, JSON
 
 REFUSED = False
 SIGNED = True

@@ -11,7 +11,6 @@ import pytest
 
 from tests.api.client.connection_support import command
 from tests.api.lodging.checks import CHECKS
-from tests.api.lodging.files import JSON, Goods
 from tests.api.lodging.ways import (
     AMEND,
     CALLERS,
@@ -24,6 +23,7 @@ from tests.api.lodging.ways import (
     run_connector,
     send,
 )
+from tests.support.formats.lodged_files import JSON, Goods
 from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ
 from tests.support.ports import free_port
 from tests.support.waiting import PATIENCE_S, wait_until

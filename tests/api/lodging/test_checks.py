@@ -9,8 +9,8 @@ import pytest
 from comity._api.documents.formats.importing import format_names
 from comity._contracts.payloads import SCHEMAS
 from tests.api.lodging.checks import CHECKS, OTHER_CODES, SIGNED
-from tests.api.lodging.files import FORMATS, JSON, Goods
 from tests.api.lodging.ways import CALLERS, EVENTS, LODGE, WAYS, send
+from tests.support.formats.lodged_files import FORMATS, JSON, Goods
 
 ROOT = Path(__file__).parents[3]
 FOLDER = "api/documents/formats"

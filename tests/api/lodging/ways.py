@@ -15,8 +15,8 @@ from comity._ledger import cbor
 from comity._nodes.demo.processes import comity_command
 from comity.client import Malformed, PayloadError
 from tests.api.client.connection_support import command, connected
-from tests.api.lodging.files import FORMATS, JSON, SHEET_FIELDS, content, write
 from tests.support.commands import run_command
+from tests.support.formats.lodged_files import FORMATS, JSON, SHEET_FIELDS, content, write
 from tests.support.harnesses.connector_network import CN, KZ, TRADER
 from tests.support.waiting import PATIENCE_S
 

@@ -14,7 +14,7 @@ from comity._api.documents.formats.interface import InputFile
 from comity._api.documents.formats.preparing import Draft, prepare
 from comity._ledger.parsing.json_text import parse_json_text
 from comity._ledger.parsing.text import UnparsableInput
-from tests.api.lodging.files import FORMATS, Goods, content
+from tests.support.formats.lodged_files import FORMATS, Goods, content
 
 DEFAULT = {"consignor", "consignee", "value", "goods/0/value"}
 EVERYTHING = {"goods/0/description", "documents/0"}

@@ -7,7 +7,7 @@ from comity._api.documents.formats.lodging import differences, seal_prepared
 from comity._api.documents.formats.preparing import AMEND, LODGE, Draft, Source, prepare
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Misuse
-from tests.api.lodging.files import Goods, content
+from tests.support.formats.lodged_files import Goods, content
 from tests.support.formats.r055 import EXAMPLE_UCR
 
 KEYS = {name: bytes(PrivateKey.generate().public_key) for name in ("kz-kgd", "cn-gacc")}

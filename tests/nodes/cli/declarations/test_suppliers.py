@@ -20,8 +20,8 @@ from comity._contracts.queries.mentions import search_terms
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.declarations import import_network, imports
-from tests.api.lodging import files
 from tests.support.commands import run_command
+from tests.support.formats import lodged_files as files
 from tests.support.formats.r055 import EXAMPLE_UCR
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
