@@ -173,7 +173,7 @@ class RoadDevices:
             with russia.connect(russia.site.registrar, russia.site.registrar_key) as registrar:
                 registrar.enrolment(name).enrol(key=key.public.cose_key, roles=["customs.officer"])
             with russia.connect(name, key) as officer:
-                officer.submit(f"equipment.{event}", f"RU/{plate}", {"tare_g": 15_000_000})
+                officer.submit(f"equipment.{event}", f"RU/{plate}", {"tare_g": 15_000_000, "carrier": "ru/amur-soy"})
 
     def plan(self, plate):
         self.attest(plate)
