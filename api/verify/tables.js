@@ -2467,6 +2467,10 @@ export const ALARM_PREFIX = "alarm of ";
 
 export const LIFTING_SHA256 = "89bd459a8fd28676dca94d9c70089206c1208cbec7e136952f514d843a896bfd";
 
+export const MAX_BUNDLED_PDFS = 200;
+
+export const MAX_CHOSEN_TRIPS = 300;
+
 export const EXCESS_NOTE = "version ([0-9]+) declares [0-9]+ g less than has left or is under way";
 
 export const APPROVALS = [

@@ -101,3 +101,15 @@ def test_the_queue_asks_once_whether_goods_stay_refused_after_a_release(computer
     tasks = console.gateway.ask(f"view/declaration/{ucr}")["tasks"]
     assert "released_since" not in {each["code"] for each in tasks}
     assert verdict(post, mrn) == trucks_verdict
+
+
+def test_on_a_phone_nothing_covers_the_question_about_the_lot(computers, console):
+    mrn = console.post.trip(console.post.declare(120), "offered")
+    page = console.enter(computers, CN, f"sign/escort.refuse_handover/{mrn}", viewport={"width": 390, "height": 664})
+    give_reason(page, "health")
+    page.click("[data-review]")
+
+    page.click("[data-answer-lot]")
+
+    question, foot = (page.locator(each).bounding_box() for each in (".lot-question", ".review-foot"))
+    assert 0 <= question["y"] < question["y"] + question["height"] <= min(foot["y"], 664)

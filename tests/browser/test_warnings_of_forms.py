@@ -3,14 +3,17 @@
 import pytest
 from playwright.sync_api import expect
 
+from comity._contracts.kernel.trip_references import request_id
 from tests.support.browser.console import go, sign, upload
 from tests.support.browser.local_console import local_console
 from tests.support.contracts.corridor import make_kz_number
 from tests.support.contracts.documents import PLANTS
 from tests.support.harnesses.indexed_post import IndexedPost
-from tests.support.harnesses.memory_post import AGRO, KZ, STEPPE
+from tests.support.harnesses.memory_post import AGRO, KZ, SILK, STEPPE
 from tests.support.harnesses.signed_chain import POLICY
 
+POSITION = "@46700000,82700000"
+RIVAL = "kz/rival-trans"
 INVOICE = b"Seller: Ili Mills;;\nBuyer: Sham;;\nInvoice No: L-3;;\nGoods;HS code;G.W. (kg)\nSieve;960400;120\n"
 
 
@@ -140,3 +143,69 @@ def test_a_file_that_is_no_trust_file_is_refused_and_a_chosen_one_can_be_removed
     page.click("#forget-trust")
 
     expect(page.locator("#verification")).to_contain_text("With this server's trust file")
+
+
+@pytest.mark.parametrize(
+    ("path", "label"),
+    [
+        ("content.goods[0].origin", "Goods 1, Country or territory of origin"),
+        ("items[1].description", "Goods 2, Description"),
+    ],
+)
+def test_a_warning_names_its_field_by_its_label(call, path, label):
+    warning = {"code": "import.repeats_party", "params": {"field": path, "party": "Sham"}}
+
+    (text,) = call([["en", "ui/message", "messageText", warning, ""]])
+
+    assert text.startswith(f"“{label}” stays readable")
+
+
+def planning(console, computers, lot, vehicle):
+    """Return an officer's page with the plan for a request that names no yard."""
+    terms = {"departure": "kz-kgd", "declarations": [lot], "vehicle": vehicle, "manned": True}
+    console.post.do("trip.request", STEPPE, request_id(STEPPE, "PO-1"), terms)
+    page = console.enter(computers, KZ, f"plan?request={request_id(STEPPE, 'PO-1')}")
+    page.select_option("[name=receiver]", SILK)
+    return page
+
+
+@pytest.mark.parametrize("yards", [[], ["KZ/SILO-2"]])
+def test_a_plan_has_the_yards_that_the_officer_chooses_and_not_those_of_the_last_trip(console, computers, lot, yards):
+    post = console.post
+    for code in ("KZ/ELEVATOR-7", "KZ/SILO-2"):
+        post.enrol(f"{code.lower()}/scale", "terminal", steps=["load"], post=code + POSITION)
+    route = post.view(post.trip(post.declare(), "planned"))["route"]
+    post.trip(post.declare(), "planned", route=[f"KZ/ELEVATOR-7{POSITION}", *route])
+    page = planning(console, computers, lot, "KZ/777ABC02")
+
+    for yard in yards:
+        page.get_by_label(yard).check()
+    sign(page)
+
+    assert post.view(post.last_statement.sub)["route"] == [yard + POSITION for yard in yards] + route
+
+
+@pytest.mark.parametrize(
+    ("owner", "user", "warnings"),
+    [
+        (RIVAL, STEPPE, ["is attested for another carrier"]),
+        (None, RIVAL, ["was last used by another carrier"]),
+        (STEPPE, RIVAL, []),
+        (None, STEPPE, []),
+    ],
+)
+def test_the_review_of_a_plan_warns_of_another_carriers_truck(console, computers, lot, owner, user, warnings):
+    post, plate = console.post, "KZ/777ABC02"
+    post.enrol(RIVAL, "carrier")
+    post.trip(post.declare(), "discharged", vehicle=plate, carrier=user)
+    if owner:
+        entry = {"tare_g": 15_000_000, "carrier": owner}
+        post.do("equipment.register", post.enrol("kz-kgd/colleague", "customs.officer"), plate, entry)
+        post.do("equipment.attest", KZ, plate, entry)
+    page = planning(console, computers, lot, plate)
+
+    page.click("[data-review]")
+
+    expect(page.locator(".prediction")).to_have_attribute("data-result", "accepted")
+    expect(page.locator(".prediction-line", has_text="another carrier")).to_contain_text(warnings)
+    expect(page.locator(".prediction-line", has_text="another carrier")).to_have_count(len(warnings))

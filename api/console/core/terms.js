@@ -46,6 +46,17 @@ export const fieldName = (name, parent = "") =>
   hasWord(`field.${parent}.${name}`) ? t(`field.${parent}.${name}`) : word("field", name);
 
 /**
+ * The labels of a path such as `goods[0].hs`, whose positions people count from 1.
+ * @param {string} path
+ */
+export function pathName(path) {
+  const steps = path.split(".").map((step) => step.split(/[[\]]/));
+  return steps
+    .map(([name, at], depth) => fieldName(name, steps[depth - 1]?.[0]) + (at ? ` ${Number(at) + 1}` : ""))
+    .join(", ");
+}
+
+/**
  * Why the ledger rejects a statement, or "" if there is no translation. Some causes recur in several contracts.
  * @param {string} outcome
  */

@@ -51,6 +51,8 @@ export class FormState {
   isSaved = false;
   /** Whether nothing was entered, restored from a draft or submitted yet. */
   isUntouched = true;
+  /** Whether something was entered since the form opened. */
+  isEdited = false;
 
   /**
    * @param {string} id
@@ -108,6 +110,7 @@ export class FormState {
   replace(values) {
     this.values = values;
     this.isUntouched = false;
+    this.isEdited = true;
     this.error = null;
     this.isSaved = false;
     this.render();

@@ -1,6 +1,16 @@
 // Shows a message of the gateway, which comes as a code with parameters, in the user's language.
 
 import { hasWord, t } from "../core/i18n.js";
+import { pathName } from "../core/terms.js";
+
+// The importer's names for the fields that the form calls otherwise, as in `to_content.py`.
+/** @type {Record<string, string>} */
+const FORM_NAMES = {
+  items: "goods",
+  dispatch_country: "origin",
+  destination_country: "destination",
+  incoterm_place: "delivery_terms.place",
+};
 
 /**
  * @typedef {{ code: string, params: Record<string, Parameter> }} Message
@@ -25,7 +35,9 @@ function isKnown(value) {
 function rendered(value) {
   if (typeof value === "string") return value;
   if ("items" in value) return value.items.map(rendered).join(t(value.separator));
-  return t(value.code, Object.fromEntries(Object.entries(value.params).map(([name, each]) => [name, rendered(each)])));
+  const params = Object.fromEntries(Object.entries(value.params).map(([name, each]) => [name, rendered(each)]));
+  const field = params.field?.replace(/^content\./, "").replace(/^\w+/, (name) => FORM_NAMES[name] ?? name);
+  return t(value.code, field ? { ...params, field: t("quoted", { text: pathName(field) }) } : params);
 }
 
 /**

@@ -10,6 +10,7 @@
 // - For a decision on an import, it gives the verdicts of up to 50 trucks: first those of that import, and then the
 //   export's newest.
 // - If the importing side objects to goods of a lot, the review asks whether that lot may go on.
+// - For a plan, it warns if the vehicle or its trailer is attested for another carrier, or was last used by one.
 // - The first signer of a joint ruling sees what follows once the other side signs.
 // - When a firm creates a record, the prediction assumes that nobody else has used its reference.
 // - A rejection's details exist only in English, so the review gives its translated outcome. A command's `--dry-run`
@@ -21,7 +22,7 @@ import { GatewayError, get, health } from "../core/gateway.js";
 import { html } from "../core/html.js";
 import { pair, t } from "../core/i18n.js";
 import { warningText } from "../core/reasons.js";
-import { actionName, errorText, fieldName, outcomeText } from "../core/terms.js";
+import { actionName, errorText, outcomeText, pathName } from "../core/terms.js";
 import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { Notice } from "./basics.js";
 import { stateName, toneOf } from "./status.js";
@@ -70,12 +71,7 @@ export function rejectionText(outcome, detail, kind) {
   if (!outcomeText(outcome)) return errorText({ code: outcome, message: detail || outcome.replaceAll("_", " ") });
   if (/_already_(lodged|planned)$/.test(outcome)) return `${outcomeText(outcome)} ${t("sign.choose_another")}`;
   const path = outcome.startsWith("payload_") && fieldPaths(detail)[0];
-  if (!path) return outcomeText(outcome);
-  const steps = path.split(".").map((step) => step.split(/[[\]]/));
-  const names = steps.map(
-    ([name, at], depth) => fieldName(name, steps[depth - 1]?.[0]) + (at ? ` ${Number(at) + 1}` : ""),
-  );
-  return `${outcomeText(outcome)} (${names.join(", ")})`;
+  return path ? `${outcomeText(outcome)} (${pathName(path)})` : outcomeText(outcome);
 }
 
 /** @param {Statement[]} statements */

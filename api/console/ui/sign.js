@@ -114,7 +114,7 @@ export function Review({
       <div class="review-content">${children}</div>
       ${lots.questions}
       <p class="muted">${t("review.signer", { name: signer })}</p>
-      <div class="review-foot">
+      <div class="review-foot ${lots.questions.length ? "below-question" : ""}">
         ${lacking.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.too_early", { versions: lacking.join(", ") })} <code>comity upgrade plan</code><//>`}
         ${companions.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.companions", { versions: companions.join(", ") })}<//>`}
         ${statements.length > 0 && !isWithheld && html`<${lots.freeings.length ? PredictionWithFreeings : Prediction} key=${JSON.stringify(lots.freeings)} statements=${statements} freeings=${lots.freeings} trial=${trial} />`}

@@ -7,6 +7,7 @@ from typing import Any, cast
 from comity._api.documents.certificates.field_text import FIRST_MEMBERS, TERM_MEMBERS
 from comity._api.documents.certificates.translations import EVENTS
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+from comity._api.gateway.routes.proofs.bundles import MAX_BUNDLED_PDFS, MAX_CHOSEN_TRIPS
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration import additions, import_conflicts, import_coverage
@@ -171,6 +172,8 @@ def tables_js() -> str:
         "RELEASED_STATES": RELEASED_STATES,
         "ALARM_PREFIX": ALARM_PREFIX,
         "LIFTING_SHA256": LIFTING_SHA256.hex(),
+        "MAX_BUNDLED_PDFS": MAX_BUNDLED_PDFS,
+        "MAX_CHOSEN_TRIPS": MAX_CHOSEN_TRIPS,
         "EXCESS_NOTE": EXCESS_NOTE.pattern,
         "APPROVALS": APPROVALS,
         "STANDING_VERSION": standing_rows.VERSION,

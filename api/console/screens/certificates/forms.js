@@ -10,6 +10,7 @@ import { outcomeText } from "../../core/terms.js";
 import { FileField, FormError, html, ListField, MassField, Notice, SelectField, TextField } from "../../ui/index.js";
 import { checkFile, sealFile } from "../lodging/sealing.js";
 import { FirmField, findFirm, ROLES_OF_FIELD } from "../records/named-fields.js";
+import { NOTE_FORMS } from "../records/notes.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { Inspection } from "./inspection.js";
 import { documentId, kindTitle, useKinds } from "./kinds.js";
@@ -156,5 +157,6 @@ export const FORMS = {
     fields: { note: {} },
     fixed: ({ record }) => ({ mrn: record.mrn, method: record.inspection?.method }),
   },
+  note: NOTE_FORMS.note,
   acknowledge: { intro: notice("certificate.acknowledge.about"), fields: { note: {} } },
 };

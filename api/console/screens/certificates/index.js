@@ -135,8 +135,7 @@ profiles.set("document", {
     if (alert) return t(alert.detail === "overdrawn" ? "certificate.overdrawn" : "certificate.not_in_force");
     const late = tasks.find(({ code }) => code === "late_findings");
     if (late) return t("certificate.late_findings", { number: late.about, trucks: late.detail });
-    const awaited = record.notes?.find(({ pending }) => pending);
-    if (awaited) return `${t("remark.note")}: ${t("remark.note.pending")}. ${t("field.settles")}: ${awaited.statement}`;
+    if (record.notes?.some(({ pending }) => pending)) return `${t("remark.note")}: ${t("remark.note.pending")}`;
     return tasks.length ? t("certificate.awaits", { name: authorityName(record.authority) }) : "";
   },
   preload: () => getCached(KINDS_PATH, 60_000),

@@ -114,7 +114,7 @@ function WithReason({ id, form, title, label, onSubmit }) {
 
 function Answer({ erasure, onAnswered }) {
   const { subject, files, holds, known, recorded } = erasure;
-  const [refusalForm, holdForm] = [useForm(), useForm()];
+  const [refusalForm, holdForm] = [useForm({}, `erasure.refuse/${subject}`), useForm({}, `erasure.hold/${subject}`)];
   // A review keeps the plan with which it began, so that only files that the user has seen are deleted.
   const [review, setReview] = useState(/** @type {any} */ (null));
   const count = remaining((review?.plan ?? erasure).files).length;
@@ -131,16 +131,21 @@ function Answer({ erasure, onAnswered }) {
     `;
   }
   if (review) {
-    const { path, statement } = review;
+    const { path, statement, form } = review;
+    const onSign = async () => {
+      await send(path, statement);
+      await form.discard();
+      onAnswered(null);
+    };
     return html`
-      <${Review} action=${actionName(statement.kind)} onSign=${() => send(path, statement).then(() => onAnswered(null))} onBack=${back}>
+      <${Review} action=${actionName(statement.kind)} onSign=${onSign} onBack=${back}>
         <${StatementSummary} statement=${statement} />
       <//>
     `;
   }
   if (!known) return html`<p class="muted">${t("erasure.unknown")}</p>`;
   const reviewing = (path, build, form) => () =>
-    setReview({ path, statement: build(subject, form.values.reason.trim()) });
+    setReview({ path, form, statement: build(subject, form.values.reason.trim()) });
   const isAsked = erasure.statements.some(({ open }) => open);
   const mayDelete = !holds.length && !recorded.length && (isAsked || files.length > 0);
   return html`

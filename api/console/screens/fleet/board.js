@@ -1,5 +1,6 @@
 // The fleet board: every trip under way, with trouble first. And the trips of a period, with their certificates.
 
+import { MAX_BUNDLED_PDFS, MAX_CHOSEN_TRIPS } from "../../../verify/tables.js";
 import { preload, useSource } from "../../core/data.js";
 import { fetchFile, saveBlob } from "../../core/files.js";
 import { decimal, duration } from "../../core/format.js";
@@ -39,9 +40,6 @@ import {
 } from "./trips.js";
 import { ENDED_DAYS, endedInTrouble, endedSource, newVerdicts } from "./watch.js";
 
-// The gateway's limits on the PDFs of one download, and on the trips that it can name.
-const MAX_PRINTED = 200;
-const MAX_CHOSEN = 300;
 const BUNDLE_TIMEOUT_MS = 30 * 60_000;
 const HISTORY_DAYS = 7;
 const SOON_MS = 15 * 60_000;
@@ -163,11 +161,11 @@ function Downloads({ period, post, trips, isFiltered }) {
     const path = withQuery("v1/certificates", { ...timesOf(period), post, mrn, index: true, pdf, ...languages });
     saveBlob(await fetchFile(path, undefined, BUNDLE_TIMEOUT_MS), `certificates-${period.from}-${period.to}.zip`);
   };
-  const isLong = trips.length > MAX_PRINTED;
-  const isTooLong = isFiltered && trips.length > MAX_CHOSEN;
+  const isLong = trips.length > MAX_BUNDLED_PDFS;
+  const isTooLong = isFiltered && trips.length > MAX_CHOSEN_TRIPS;
   const advice = isTooLong
-    ? t("trips.too_many_chosen", { n: MAX_CHOSEN })
-    : t("trips.too_many_pdfs", { n: MAX_PRINTED });
+    ? t("trips.too_many_chosen", { n: MAX_CHOSEN_TRIPS })
+    : t("trips.too_many_pdfs", { n: MAX_BUNDLED_PDFS });
   return html`
     ${isLong && html`<span class="small muted">${advice}</span>`}
     <${ActionButton} id="certificates" icon="download" action=${save(true)} disabled=${!trips.length || isLong}>${t("trips.certificates")}<//>

@@ -161,7 +161,7 @@ function Vehicle({ form, trips, children }) {
   `;
 }
 
-function Route({ form, routes }) {
+function Route({ form, routes, children }) {
   const known = routes.map((route) => ({ value: route.mrn, label: wayOf(route) }));
   // A corridor file lists every pair of posts that the ledger accepts.
   const options = corridor.value.agreed
@@ -185,6 +185,7 @@ function Route({ form, routes }) {
           <${MinutesField} form=${form} name="limit_to_destination_s" label=${t("plan.to_destination")} min=${60} />
           <${NumberField} form=${form} name="corridor_m" label=${t("field.corridor_m")} min=${1} />
         </div>
+        ${children}
       </div>
     <//>
   `;
@@ -203,21 +204,35 @@ function termsOf({ load, driver, declarations, containers = [], vehicle, truck, 
   return { ...goods, ...(driver === "manned" ? { manned: true } : { truck }), vehicle, trailer, containers };
 }
 
+const codeOf = (place) => place.split("@")[0];
+const isYard = ({ steps }) => steps?.length && !steps.includes("control");
+
 /** As `with_yards` in Python. A route that was copied from an earlier trip loses that trip's yards. */
-function withYards({ route, exit_post }, codes, terminals) {
-  if (!codes) return route;
-  const codeOf = (place) => place.split("@")[0];
-  const enrolled = terminals.filter(({ post }) => post);
+function withYards({ route, exit_post, yards: codes = [] }, terminals) {
   const yards = codes.map((code) => {
-    const found = enrolled.find(({ post }) => codeOf(post) === code);
+    const found = terminals.find(({ post }) => codeOf(post) === code);
     if (!found) throw new FormError(t("plan.unknown_yard", { code }));
     return found.post;
   });
   const isOtherYard = (place) =>
-    !corridor.value.agreed &&
-    enrolled.some(({ post, steps }) => post === place && steps?.length && !steps.includes("control"));
+    !corridor.value.agreed && terminals.some((each) => each.post === place && isYard(each));
   const atDeparture = yards.filter((place) => place.slice(0, 2) === exit_post.slice(0, 2));
   return unique([...atDeparture, ...route.filter((place) => !isOtherYard(place)), ...yards]);
+}
+
+function Yards({ form, terminals, requested = [] }) {
+  const codes = unique([
+    ...requested,
+    ...terminals
+      .filter(isYard)
+      .map(({ post }) => codeOf(post))
+      .sort(),
+  ]);
+  const options = codes.map((value) => ({ value, label: value }));
+  return (
+    options.length > 0 &&
+    html`<div class="long-choices"><${CheckboxesField} form=${form} name="yards" label=${t("field.yards")} hint=${t("plan.yards.hint")} options=${options} optional /></div>`
+  );
 }
 
 function PlanForm({ choices: { goods, trips, routes, request, not_planned, terminals }, isEmpty, caller }) {
@@ -243,7 +258,7 @@ function PlanForm({ choices: { goods, trips, routes, request, not_planned, termi
       priority,
     } = values;
     const tares = terms.container_tares?.filter(({ container }) => values.containers?.includes(container));
-    const places = withYards(values, terms.yards, terminals);
+    const places = withYards(values, terminals);
     const way = { exit_post, entry_post, route: places, corridor_m, limit_to_border_s, limit_to_destination_s };
     // Without goods, no declaration names the other side, and nothing is weighed at loading.
     const partner = authorities().find(({ name }) => name !== caller.authority)?.name;
@@ -268,7 +283,6 @@ function PlanForm({ choices: { goods, trips, routes, request, not_planned, termi
     html`<${FirmField} form=${form} name=${name} label=${label} roles=${ROLES_OF_FIELD[name]} />`;
   const wishes = [
     [t("field.wanted_ms"), zonedDateTime(terms.wanted_ms)],
-    [t("field.yards"), terms.yards?.join(", ")],
     [t("field.note"), terms.note && html`<span class="remark">${terms.note}</span>`],
   ];
   const done = ({ subject }) =>
@@ -276,22 +290,25 @@ function PlanForm({ choices: { goods, trips, routes, request, not_planned, termi
   return html`
     <${SignForm} form=${form} kind="escort.plan" build=${build} done=${done} cancel=${href("trucks")}>
       <${NotPlanned} reason=${not_planned} />
-      ${(terms.note || terms.wanted_ms || terms.yards) && html`<${Notice} title=${t("plan.wishes")}><${Facts} items=${wishes} /><//>`}
+      ${(terms.note || terms.wanted_ms) && html`<${Notice} title=${t("plan.wishes")}><${Facts} items=${wishes} /><//>`}
       <${Load} form=${form} goods=${goods} />
       <${Vehicle} form=${form} trips=${trips}>
         ${form.values.load === "empty" && html`<${MassField} form=${form} name="tare_g" label=${t("field.tare_g")} optional min=${1} />`}
         <div class="field-row">${party("carrier", t("role.carrier"))}${party("receiver", t("receiver"))}</div>
       <//>
-      <${Route} form=${form} routes=${routes} />
+      <${Route} form=${form} routes=${routes}><${Yards} form=${form} terminals=${terminals} requested=${terms.yards} /><//>
     <//>
   `;
 }
 
 export function Plan({ query, caller }) {
   const load = async () => {
-    const [choices, view] = await Promise.all([loadChoices(caller), query.request && fetchView("trip", query.request)]);
-    const terminals =
-      view?.record?.terms.yards && (await getAll("v1/participants", "participants", { role: "terminal" }));
+    const [choices, view, enrolled] = await Promise.all([
+      loadChoices(caller),
+      query.request && fetchView("trip", query.request),
+      getAll("v1/participants", "participants", { role: "terminal" }),
+    ]);
+    const terminals = enrolled.filter(({ post }) => post);
     return { ...choices, request: view?.record, not_planned: view?.not_planned, terminals };
   };
   const result = useData(withQuery("plan", { request: query.request }), { load });

@@ -68,8 +68,7 @@ function watch() {
     position ??= (await get("v1/status")).final_size;
     const { events, next } = await eventsFrom(position, { kind: "escort.verdict" });
     const latest = new Map(events.map((event) => [event.mrn, event]));
-    const changed = [];
-    for (const event of latest.values()) changed.unshift(await tripOf(event));
+    const changed = await Promise.all([...latest.values()].reverse().map(tripOf));
     if (latest.size && !isStopped)
       newVerdicts.set([...changed, ...newVerdicts.value.filter(({ mrn }) => !latest.has(mrn))]);
     position = next;

@@ -1,14 +1,16 @@
 // The form with which an officer closes a lane's alarm. The gateway works out what belongs to the truck that they name.
 
 import { useData } from "../../core/data.js";
+import { removeDraftsAbout } from "../../core/drafts.js";
 import { GatewayError, get } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
 import { Observable, useObservable } from "../../core/observable.js";
-import { ActionButton, Button, Dialog, ErrorNotice, Facts, html, Notice, useAction } from "../../ui/index.js";
-import { useEffect, useState } from "../../vendor/hooks.js";
+import { ActionButton, Button, Dialog, ErrorNotice, Facts, html, Notice, useAction, useForm } from "../../ui/index.js";
+import { useEffect } from "../../vendor/hooks.js";
 import { Release, releaseStatements } from "./alarm-release.js";
-import { MAX_REASON_CHARS, nameText } from "./hold-text.js";
-import { postOrder, resultOf } from "./live.js";
+import { ReasonInput } from "./hold-dialog.js";
+import { nameText } from "./hold-text.js";
+import { postOrder, resultOf, visitKey } from "./live.js";
 
 const UNKNOWN_TRUCK = ["not_found", "bad_identifier"];
 
@@ -49,8 +51,14 @@ async function closeAlarm({ alarm, truck: shown, harmless }, reason) {
 }
 
 function Confirmation({ choice, onClose }) {
-  const [reason, setReason] = useState("");
-  const { run, busy, error, result } = useAction(() => closeAlarm(choice, reason.trim()));
+  // Why one truck is harmless must not come back as the reason for another, or for a hold.
+  const form = useForm({}, `alarm.close/${visitKey(choice.alarm)}/${choice.truck?.name}/${choice.harmless}`);
+  const { run, busy, error, result } = useAction(async () => {
+    const closed = await closeAlarm(choice, form.get("reason")?.trim() ?? "");
+    if (closed.tone !== "danger") await removeDraftsAbout([visitKey(choice.alarm)]);
+    return closed;
+  });
+  if (!form.isReady) return null;
   const done = html`<div><${Button} variant="primary" data-close onClick=${onClose}>${t("close")}<//></div>`;
   if (result)
     return html`
@@ -63,22 +71,15 @@ function Confirmation({ choice, onClose }) {
     event.preventDefault();
     run();
   };
-  const reasonField = html`
-    <label class="field">
-      ${t(choice.harmless ? "alarm.reason" : "alarm.hold_reason")}
-      <input type="text" name="alarm-reason" autocomplete="off" autofocus required=${choice.harmless} pattern=".*\\S.*"
-        maxlength=${MAX_REASON_CHARS} value=${reason} onInput=${({ target }) => setReason(target.value)} />
-      <span class="muted small">${t(choice.harmless ? "form.lasting" : "holds.reason.hint")}</span>
-    </label>
-  `;
+  const label = t(choice.harmless ? "alarm.reason" : "alarm.hold_reason");
   return html`
     <form class="stack" onSubmit=${submit}>
       <${Preview} ...${choice} />
-      ${choice.truck && reasonField}
+      ${choice.truck && html`<${ReasonInput} form=${form} name="alarm-reason" label=${label} isLasting=${choice.harmless} required=${choice.harmless} />`}
       <p class="muted">${t("alarm.reopens")} ${t("alarm.next_truck")}</p>
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
-        <${Button} data-close onClick=${onClose}>${t("cancel")}<//>
+        <${Button} data-close onClick=${() => form.discard().then(onClose)}>${t("cancel")}<//>
         <${Button} type="submit" variant="primary" data-order="close_alarm" aria-busy=${busy}>${t("alarm.close")}<//>
       </div>
     </form>
@@ -107,9 +108,11 @@ function useSuspects(movements, plates) {
 
 /** The lane's choice is what is in doubt. So its only suspect can be held at once, but must be chosen to be released. */
 export function AlarmForm({ lane, since_ms, movements, plates }) {
-  const [typed, setTyped] = useState("");
   const suspects = useSuspects(movements, plates);
   const alarm = { lane, visit: since_ms, movement: "" };
+  const form = useForm({}, `alarm.close/${visitKey(alarm)}`);
+  const typed = form.get("truck") ?? "";
+  const setTyped = (name) => form.set("truck", name);
   const suspect = (name) =>
     html`<${Button} small data-suspect aria-pressed=${typed === name} onClick=${() => setTyped(name)}>${nameText(name)}<//>`;
   const review = async (harmless) => {

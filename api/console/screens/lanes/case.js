@@ -17,7 +17,7 @@ import {
   useForm,
 } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
-import { useLayoutEffect, useState } from "../../vendor/hooks.js";
+import { useEffect, useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { useFleet } from "../fleet/trips.js";
 import { editDistance } from "../movement/characters.js";
 import {
@@ -34,7 +34,7 @@ import { detailText } from "../queue/gates.js";
 import { Decision } from "../records/decision.js";
 import { actionsOf, fetchView, viewPath } from "../records/profiles.js";
 import { Release } from "./alarm-release.js";
-import { askToLift, askWhyHeld } from "./hold-dialog.js";
+import { askAgainWhyHeld, askToLift, askWhyHeld } from "./hold-dialog.js";
 import { instructionText, isStillWaiting, plateOf, sendOrder, stopwatch, visitKey } from "./live.js";
 import { Readings } from "./readings.js";
 
@@ -129,22 +129,28 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
   const mrn = useMovement(truck);
   const isMoving = useIsMoving(position);
   const { data: view } = useView(mrn);
+  const visit = visitKey(truck);
+  const send = async (order, label, choices) => {
+    const outcome = await sendOrder(truck, order, choices);
+    const text = `${label}: ${t(`order.result.${outcome}`)}`;
+    onResult(outcome === "done" ? "" : `${plateOf(truck)} · ${text}`);
+    return { outcome, text };
+  };
+  const giveReason = (reason) => send("hold", t("order.hold"), { reason });
+  useEffect(() => {
+    if (truck.held) askAgainWhyHeld(visit, giveReason);
+  }, []);
   const { run, busy, error, result } = useAction(async (order, label) => {
     const lifting = order === "release" && view && liftingStep(view);
     const resuming = lifting && { mrn, label: lifting.label, open: () => onSign({ truck, mrn, ...lifting }) };
     if (resuming && hasOnlyOneChoice(view)) return resuming.open();
-    const report = (outcome) => {
-      const text = `${label}: ${t(`order.result.${outcome}`)}`;
-      onResult(outcome === "done" ? "" : `${plateOf(truck)} · ${text}`);
-      return text;
-    };
-    const send = async (choices) => report(await sendOrder(truck, order, choices));
-    if (order === "release") return askToLift({ holds: truck.holds, movement: mrn, sendToLane: send, resuming });
-    const outcome = await sendOrder(truck, order);
+    const sendToLane = (choices) => send(order, label, choices);
+    if (order === "release") return askToLift({ holds: truck.holds, movement: mrn, visit, sendToLane, resuming });
+    const { outcome, text } = await send(order, label);
     const holding = order === "hold" && view && holdingStep(view);
     if (holding) onSign({ truck, mrn, ...holding });
-    else if (order === "hold" && outcome === "done") askWhyHeld((reason) => send({ reason }));
-    return report(outcome);
+    else if (order === "hold" && outcome === "done") askWhyHeld(visit, giveReason);
+    return text;
   });
   const step = stepFor(truck, view);
   const isBlocking = truck.in_lane && Boolean(truck.why);
@@ -158,7 +164,7 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
   };
   const tone = isOver || !truck.why || truck.action === "return" ? "neutral" : isBlocking ? "danger" : "warning";
   return html`
-    <section class=${classes("card lane-case", `tone-${tone}`, isOver && "over", isMoving && "moving")} data-visit=${visitKey(truck)} data-movement=${mrn}>
+    <section class=${classes("card lane-case", `tone-${tone}`, isOver && "over", isMoving && "moving")} data-visit=${visit} data-movement=${mrn}>
       <div class="lane-case-head">
         <h2 class="plate" tabindex="-1" data-step>${plateOf(truck)}</h2>
         <div>

@@ -23,7 +23,16 @@ import {
   useForm,
 } from "../../ui/index.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
-import { Doubts, HOLDS_PATH, liftText, MAX_REASON_CHARS, namesText, Placements, placements } from "./hold-text.js";
+import {
+  Doubts,
+  HOLDS_PATH,
+  idsText,
+  liftText,
+  MAX_REASON_CHARS,
+  namesText,
+  Placements,
+  placements,
+} from "./hold-text.js";
 import { giveOrder } from "./live.js";
 
 // A lifted hold leaves its list and its card, and the dialog must outlast that.
@@ -34,11 +43,16 @@ const Done = () => html`<div><${Button} variant="primary" data-close onClick=${c
 /**
  * Name the `holds` by their ids, or give a `movement` for all of its own. `sendToLane` is for an unlisted one.
  * `resuming` has the `label` and the `open` of the form that ends the stop on the ledger, and the trip's `mrn`.
+ * `visit` names the draft if the gateway lists no hold.
  */
 export const askToLift = (props) => openDialog.set({ title: "order.release", Body: LiftForm, props });
 export const askToRecord = (task) => openDialog.set({ title: "holds.record", Body: LiftNoteReview, props: { task } });
-/** For a hold that cannot be signed, and so has no form of its own. `place` takes the reason. */
-export const askWhyHeld = (place) => openDialog.set({ title: "task.hold", Body: HoldForm, props: { place } });
+/** For a hold that cannot be signed, and so has no form. `about` is its trip or visit, and `place` takes the reason. */
+export const askWhyHeld = (about, place) =>
+  openDialog.set({ title: "task.hold", Body: HoldForm, props: { about, place } });
+/** A lane holds its truck at once, so no button leads back to a reason that the lock has interrupted. */
+export const askAgainWhyHeld = async (about, place) =>
+  (await openDraft(`hold.place/${about}`).read())?.reason && askWhyHeld(about, place);
 
 /** As `lifting_note` in contracts/escort/alarms.py. */
 async function signNote(mrn, by) {
@@ -54,30 +68,29 @@ const OpenAlarm = ({ mrn }) => html`
   <//>
 `;
 
+const focus = (input) => setTimeout(() => input?.focus());
+
+/** The form's `reason`. One that `isLasting` goes on the ledger. */
+export const ReasonInput = ({ form, name, label, isLasting, required = true }) => html`
+  <label class="field">
+    ${label}
+    <input type="text" name=${name} autocomplete="off" ref=${focus} required=${required} pattern=".*\\S.*"
+      maxlength=${MAX_REASON_CHARS} value=${form.get("reason") ?? ""} onInput=${({ target }) => form.set("reason", target.value)} />
+    <span class="muted small">${t(isLasting ? "form.lasting" : "holds.reason.hint")}</span>
+  </label>
+`;
+
 /** Enter in the field does nothing, so that a barcode scanner lifts no hold. */
-function ReasonForm({
-  label,
-  action,
-  hint = t("holds.reason.hint"),
-  initial = "",
-  disabled = false,
-  onSubmit,
-  children,
-}) {
-  const [reason, setReason] = useState(initial);
-  const { run, busy, error } = useAction(async () => onSubmit(reason.trim()));
+function ReasonForm({ form, label, action, isLasting = false, disabled = false, onSubmit, children }) {
+  const { run, busy, error } = useAction(async () => onSubmit(form.get("reason").trim()));
+  if (!form.isReady) return null;
   return html`
     <form class="stack" onSubmit=${(event) => event.preventDefault()}>
       ${children}
-      <label class="field">
-        ${label}
-        <input type="text" name="hold-reason" autocomplete="off" ref=${focus} required pattern=".*\\S.*"
-          maxlength=${MAX_REASON_CHARS} value=${reason} onInput=${({ target }) => setReason(target.value)} />
-        <span class="muted small">${hint}</span>
-      </label>
+      <${ReasonInput} form=${form} name="hold-reason" label=${label} isLasting=${isLasting} />
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
-        <${Button} data-close onClick=${close}>${t("cancel")}<//>
+        <${Button} data-close onClick=${() => form.discard().then(close)}>${t("cancel")}<//>
         <${Button} variant="primary" data-confirm disabled=${disabled} aria-busy=${busy}
           onClick=${({ currentTarget }) => currentTarget.form.reportValidity() && run()}>${action}<//>
       </div>
@@ -85,13 +98,18 @@ function ReasonForm({
   `;
 }
 
-const focus = (input) => setTimeout(() => input?.focus());
-
-const HoldForm = ({ place }) =>
-  html`<${ReasonForm} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${(reason) => place(reason).then(close)} />`;
+function HoldForm({ about, place }) {
+  const form = useForm({}, `hold.place/${about}`);
+  const onSubmit = async (reason) => {
+    await place(reason);
+    await form.discard();
+    close();
+  };
+  return html`<${ReasonForm} form=${form} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${onSubmit} />`;
+}
 
 /** The preview is read once, so that a hold which is placed during the review stays. */
-function LiftForm({ holds, movement, sendToLane, resuming }) {
+function LiftForm({ holds, movement, visit, sendToLane, resuming }) {
   const {
     run,
     result: preview,
@@ -106,26 +124,25 @@ function LiftForm({ holds, movement, sendToLane, resuming }) {
   // The visit may have ended during the review, so an order does not depend on the lane, which learns of it anyway.
   const lift = (order) =>
     order.holds.length ? giveOrder({ order: "release", ...order }) : sendToLane({ ...order, holds: holds ?? [] });
-  return html`<${LiftReview} preview=${preview} lift=${lift} resuming=${resuming} />`;
+  return html`<${LiftReview} preview=${preview} visit=${visit} lift=${lift} resuming=${resuming} />`;
 }
 
-/** Go on to the signature. The reason waits in that form's draft, also if findings must be answered first. */
-async function resume({ mrn, open }, reason) {
-  const draft = openDraft(`escort.resume/${mrn}`);
+/** The reason waits in the draft of the signature's form, also if findings must be answered first. */
+async function keepForResume(mrn, holds, reason) {
+  const draft = openDraft(`escort.resume/${mrn}/${idsText(holds)}`);
   await draft.write({ ...(await draft.read()), note: reason });
-  close();
-  open();
 }
 
 /**
  * If the gateway offers several choices, the officer ticks those to lift. `resume` ends all officers' holds, so they
  * are lifted at the gateway, and it is signed only with the last. The truck is never free in between.
  */
-function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
+function LiftReview({ preview, preview: { trucks: listed }, visit, lift, resuming }) {
   const all = [...new Map(listed.flatMap(({ holds }) => holds.map((hold) => [hold.id, hold]))).values()];
   const choices = [...Map.groupBy(all, ({ choice }) => choice).values()];
   const mustChoose = choices.length > 1;
-  const form = useForm({});
+  // A reason and its ticks come back only for the very same holds.
+  const form = useForm({}, `hold.lift/${listed[0]?.movement}/${idsText(all) || visit}`);
   const chosen = choices.filter((_, at) => !mustChoose || form.get(`lift-${at}`)).flat();
   const ids = chosen.map(({ id }) => id);
   const isChosen = ({ id }) => ids.includes(id);
@@ -134,10 +151,17 @@ function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
   const resumable = resuming ? all.filter(({ lifted_by_resume }) => lifted_by_resume) : [];
   const isLast = resumable.length > 0 && resumable.every(isChosen);
   const ordered = chosen.filter((hold) => !isLast || !resumable.includes(hold)).map(({ id }) => id);
-  const liftFor = async (reason) =>
-    (!isLast || ordered.length > 0) && lift({ holds: ordered, reason, ...(isUnsettled && { unsettled: true }) });
-  const goOn = (reason) => (isLast ? resume(resuming, reason) : close());
-  const [{ reason, isSigning }, setStep] = useState({ reason: "", isSigning: false });
+  const reason = form.get("reason")?.trim();
+  const liftChosen = async () => {
+    if (!isLast || ordered.length) await lift({ holds: ordered, reason, ...(isUnsettled && { unsettled: true }) });
+    if (isLast) await keepForResume(resuming.mrn, resumable, reason);
+    await form.discard();
+  };
+  const goOn = () => {
+    close();
+    if (isLast) resuming.open();
+  };
+  const [isSigning, setSigning] = useState(false);
   const [signed, setSigned] = useState(/** @type {string[] | null} */ (null));
   const by = session.value.caller?.id;
   const alarmed = trucks.filter(({ holds }) => holds.some((hold) => hold.alarm && isChosen(hold)));
@@ -145,7 +169,7 @@ function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
   const unanswered = trucks.filter(({ open_alarms }) => open_alarms.length > 0);
   if (signed)
     return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} />${unanswered.map(({ movement }) => html`<${OpenAlarm} mrn=${movement} />`)}
-      ${isLast ? html`<div><${Button} variant="primary" data-resume onClick=${() => goOn(reason)}>${resuming.label}<//></div>` : html`<${Done} />`}</div>`;
+      ${isLast ? html`<div><${Button} variant="primary" data-resume onClick=${goOn}>${resuming.label}<//></div>` : html`<${Done} />`}</div>`;
   const staying = (truck) => [...truck.holds.filter((hold) => !isChosen(hold)), ...truck.staying];
   const truckFacts = (truck) => html`
     <div>
@@ -165,22 +189,21 @@ function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
   `;
   // The note follows the lift, so that it is never untrue. If it fails, the gateway keeps it as a task.
   const liftAndSign = async () => {
-    await liftFor(reason);
+    await liftChosen();
     const notes = [];
     for (const mrn of mrns) notes.push(await signNote(mrn, by));
     setSigned(notes);
   };
   if (isSigning)
     return html`
-      <${Review} danger action=${t("order.release")} onSign=${liftAndSign} onBack=${() => setStep({ reason, isSigning: false })}>
+      <${Review} danger action=${t("order.release")} onSign=${liftAndSign} onBack=${() => setSigning(false)}>
         ${facts}
         ${trucks.map(consequence)}
         <p><strong>${t("holds.reason")}</strong> ${reason}</p>
         ${mrns.map((mrn) => html`<${NoteSummary} mrn=${mrn} by=${by} />`)}
       <//>
     `;
-  const onSubmit = (typed) =>
-    mrns.length ? setStep({ reason: typed, isSigning: true }) : liftFor(typed).then(() => goOn(typed));
+  const onSubmit = () => (mrns.length ? setSigning(true) : liftChosen().then(goOn));
   const choice = (holds, at) => {
     const joined = (name) =>
       placements({ holds })
@@ -190,8 +213,8 @@ function LiftReview({ preview, preview: { trucks: listed }, lift, resuming }) {
   };
   const isIncomplete = (all.length > 0 && !chosen.length) || (isUnsettled && !form.get("unsettled"));
   return html`
-    <${ReasonForm} label=${t("holds.reason")} action=${t(mrns.length || isLast ? "holds.continue" : "order.release")}
-      hint=${t(isLast ? "form.lasting" : "holds.reason.hint")} initial=${reason} disabled=${isIncomplete} onSubmit=${onSubmit}>
+    <${ReasonForm} form=${form} label=${t("holds.reason")} action=${t(mrns.length || isLast ? "holds.continue" : "order.release")}
+      isLasting=${isLast} disabled=${isIncomplete} onSubmit=${onSubmit}>
       ${facts}
       ${mustChoose && html`<div><p>${t("holds.choose")}</p>${choices.map(choice)}</div>`}
       ${isLast && html`<div data-needs-resume><${Notice} tone="neutral">${t("holds.needs_resume")}<//></div>`}

@@ -58,3 +58,10 @@ export const Doubts = ({ complete, current }) =>
 
 export const liftText = ({ by, lifted_ms, reason }) =>
   [pair(t("holds.lifted_by"), participantName(by)), dateTime(lifted_ms), givenReason(reason)].join(" · ");
+
+/** Names a set of holds in a draft's name, so that a reason which was typed for them is offered for no others. */
+export const idsText = (holds) =>
+  holds
+    .map(({ id }) => id)
+    .sort()
+    .join();

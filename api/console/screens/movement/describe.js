@@ -218,6 +218,8 @@ export function movementHeadline(
 ) {
   const alerts = tasks.filter(({ events }) => events.includes("acknowledge")).map(() => t("movement.document_alert"));
   if (tasks.some(({ code, mine }) => mine && code === "recall_adverse")) alerts.push(t("recall.adverse_task"));
+  if (tasks.some(({ events, code }) => events[0] === "note" && !code))
+    alerts.push(pair(t("remark.note"), t("remark.note.pending")));
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
   const rulings = proposed.map(({ authority }) => t("ruling.proposed", { name: authorityName(authority) }));
   const parts = [

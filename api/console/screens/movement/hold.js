@@ -72,7 +72,7 @@ export function LiftButton({ view, ...props }) {
 export function HoldButton({ view }) {
   if (view.isPartial || (!view.hold && view.record.phase === "closed")) return null;
   const step = holdingStep(view);
-  const ask = () => askWhyHeld((reason) => placeHold(view.subject, reason));
+  const ask = () => askWhyHeld(view.subject, (reason) => placeHold(view.subject, reason));
   const placing = step ? { href: href("sign", step.kind, view.subject, "hold") } : { onClick: ask };
   if (!view.hold) return html`<${Button} id="hold" ...${placing}>${t("task.hold")}<//>`;
   const isOpen = view.record.phase !== "closed";

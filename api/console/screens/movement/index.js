@@ -269,7 +269,11 @@ function suggested(view, awaited) {
   const tasks = awaited.map((events) => events.filter((event) => event !== "note"));
   // Taking over a truck that may not cross leads to a dispute.
   const refusal = view.obstacles?.length && awaited.flat().includes("refuse_handover") ? [["refuse_handover"]] : [];
-  return [...tasks.filter(([step]) => step === first), ...tasks, ...refusal];
+  // A result that is awaited comes in a note. A recall's adverse result is acknowledged on the recall's page.
+  const isResultDue = view.tasks.some(
+    ({ mine, events, code }) => mine && events[0] === "note" && code !== "recall_adverse",
+  );
+  return [...tasks.filter(([step]) => step === first), ...tasks, ...refusal, ...(isResultDue ? [["note"]] : [])];
 }
 
 /** In a review: the truck's way and its seals. */

@@ -99,7 +99,7 @@ function answersTo(view, caller, values) {
 }
 
 function Sitting({ views, caller }) {
-  const form = useForm({});
+  const form = useForm({}, "escort.answer/second");
   const [{ answers, ids }, setStep] = useState(/** @type {{ answers?: any[], ids?: string[] }} */ ({}));
   if (ids)
     return html`<${Progress} ids=${ids}><div><${Button} href=${href("decide")}>${t("queue.title")}<//></div><//>`;
@@ -108,6 +108,7 @@ function Sitting({ views, caller }) {
       const signed = [];
       for (const answer of answers) signed.push((await submit(answer)).id);
       setStep({ ids: signed });
+      await form.discard();
     };
     return html`
       <${Review} action="${t("second.title")} (${answers.length})" onSign=${sign} onBack=${() => setStep({})}>

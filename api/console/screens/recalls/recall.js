@@ -1,6 +1,7 @@
 // One recall: what is still open, who settled the rest, and the steps that remain.
 
 import { useData } from "../../core/data.js";
+import { openDraft } from "../../core/drafts.js";
 import { decimal } from "../../core/format.js";
 import { query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
@@ -64,8 +65,10 @@ function StepReview({ recall: { id, list }, step: { name, rows, note }, onSigned
   `;
 }
 
-function Findings({ row, onSubmit, onClose }) {
-  const form = useForm({});
+const findingsDraft = (recall, row) => `escort.note/${row.mrn}/${recall.id}`;
+
+function Findings({ recall, row, onSubmit, onClose }) {
+  const form = useForm({}, findingsDraft(recall, row));
   return html`
     <${Dialog} title=${`${t("recall.adverse")}: ${row.mrn}`} onClose=${onClose}>
       <${Form} form=${form} onSubmit=${onSubmit}>
@@ -87,6 +90,7 @@ function Crossings({ recall, caller, reload, more }) {
     reload();
   };
   const finish = () => {
+    if (step.name === "adverse") openDraft(findingsDraft(recall, step.rows[0])).remove();
     if (step.name === "clear") {
       form.fill("ticks", undefined);
       form.discard();
@@ -142,7 +146,7 @@ function Crossings({ recall, caller, reload, more }) {
     <${Card} id="recalled" flush title=${t(more ? "recall.open_in_part" : "recall.still_open", { n: decimal(open.length), total: decimal(rows.length) })} actions=${actions}>
       <${Table} label=${t("recall.title")} csv="recall" columns=${columns} rows=${rows} pageSize=${25} rowKey=${(row) => row.mrn} more=${more} />
     <//>
-    ${asksForFindings && html`<${Findings} row=${step.rows[0]} onSubmit=${({ note }) => setStep({ ...step, note })} onClose=${() => setStep(null)} />`}
+    ${asksForFindings && html`<${Findings} recall=${recall} row=${step.rows[0]} onSubmit=${({ note }) => setStep({ ...step, note })} onClose=${() => setStep(null)} />`}
   `;
 }
 

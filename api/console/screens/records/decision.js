@@ -9,6 +9,7 @@ import { recordHref } from "../../core/router.js";
 import { actionName, errorText } from "../../core/terms.js";
 import { Button, FormError, html, Notice, RadioField, SignForm, useForm } from "../../ui/index.js";
 import { useEffect, useRef, useState } from "../../vendor/hooks.js";
+import { idsText } from "../lanes/hold-text.js";
 import { QueueButtons } from "../queue/place.js";
 import { actionHref, actionsOf, eventOf, offerName, profileOf, shortFormOf, viewPath } from "./profiles.js";
 import { ReasonField, reasonValues } from "./reason-field.js";
@@ -27,14 +28,25 @@ const FRESHNESS_TIMEOUT_MS = 3_000;
 const REASON_FIELDS = ["reason", "reasons", "reason_code"];
 const IS_DESTRUCTIVE = /^(abort|end$|reject|refuse|invalidate|withdraw|revoke|suspend|turn_back|give_up|cancel)/;
 
+const liftedBy = (view, kind) => (view?.hold?.holds ?? []).filter(({ lifted_by }) => lifted_by.includes(eventOf(kind)));
+
 /** What a review rests on: the record, and the holds that signing would lift. */
-function fingerprint({ record, hold }, kind) {
+function fingerprint(view, kind) {
   // A lot changes with every truck. A freeing names the objections that it answers, and the ledger compares those.
   if (kind === "declaration.free_trucks") return "";
-  const lifted = (hold?.holds ?? []).filter(({ lifted_by }) => lifted_by.includes(eventOf(kind)));
-  return (
-    JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value)) + lifted.map(({ id }) => id)
-  );
+  const record = JSON.stringify(view.record, (name, value) => (VOLATILE.test(name) ? undefined : value));
+  return record + liftedBy(view, kind).map(({ id }) => id);
+}
+
+/** A reason to resume belongs to the holds for which it was typed. A form that was edited or submitted keeps its draft. */
+function useDecisionForm(initial, kind, view, part) {
+  const last = useRef({ name: "", form: { isEdited: false, attempts: 0 } }).current;
+  const holds = kind === "escort.resume" && idsText(liftedBy(view, kind));
+  if (!last.form.isEdited && !last.form.attempts)
+    last.name = [kind, view?.subject ?? "new", part, holds].filter(Boolean).join("/");
+  const form = useForm(initial, last.name);
+  last.form = form;
+  return form;
 }
 
 const offerOf = (view, kind) => view.possible.find((offer) => offer.kind === kind);
@@ -204,7 +216,7 @@ export function DecisionForm({
   const allSteps = [{ kind, schema: own }, ...following];
   const known = { kind, view, record: view?.record, part, caller };
   const initial = { ...design.initial?.({ ...known, schema: own }), [SEEN]: view && fingerprint(view, kind) };
-  const form = useForm(initial, [kind, view?.subject ?? "new", part].filter(Boolean).join("/"));
+  const form = useDecisionForm(initial, kind, view, part);
   // The page may have opened from the cache, so an untouched form follows the record.
   if (form.isUntouched) Object.assign(form.values, initial);
   form.values[SEEN] ??= initial[SEEN];

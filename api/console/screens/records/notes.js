@@ -1,4 +1,4 @@
-// The forms that add a note to a movement or a declaration, and that retract one. Nobody has to type a note's hash.
+// The forms that add a note to a record, and that retract one. Nobody has to type a note's hash.
 
 import { useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
@@ -9,8 +9,9 @@ import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { Button, html, Notice, RadioField, SelectField } from "../../ui/index.js";
 import { recallingNotes } from "../recalls/parts.js";
+import { profileOf } from "./profiles.js";
 
-const ownNotes = ({ record, caller }) => record.notes.filter(({ authority }) => authority === caller.authority);
+const ownNotes = ({ record, caller }) => (record.notes ?? []).filter(({ authority }) => authority === caller.authority);
 const adverseNotes = (context) =>
   ownNotes(context).filter(({ result, retracted }) => result === "findings" && !retracted);
 
@@ -22,7 +23,7 @@ function noteText({ kind, note, by, recorded_ms }) {
 
 /** For the review: the note that a field of the form names. */
 function spelled(name, { form, record }) {
-  const note = record.notes.find(({ statement }) => statement === form.get(name));
+  const note = record.notes?.find(({ statement }) => statement === form.get(name));
   return note ? { [name]: noteText(note) } : {};
 }
 
@@ -73,10 +74,18 @@ function OpenRecalls(context) {
   );
 }
 
+/** The task that only a remark ends. For a shared import, that remark must quote its number. */
+const remarkTask = ({ tasks }) =>
+  tasks.find(({ code, mine }) => mine && ["late_findings", "shared_import_differs"].includes(code));
+
 /** @type {Record<string, import("./profiles.js").FormDesign>} */
 export const NOTE_FORMS = {
   note: {
-    intro: (context) => html`<${OpenRecalls} ...${context} />`,
+    initial: ({ view }) => (remarkTask(view) ? { kind: "remark", note: remarkTask(view).about } : {}),
+    intro: (context) => html`
+      ${remarkTask(context.view) && html`<${Notice}>${profileOf(context.view.contract).headline?.(context.view)}<//>`}
+      <${OpenRecalls} ...${context} />
+    `,
     fields: { kind: {}, result: {}, pending: {}, settles: SettledNote, sha256: {}, note: {} },
     review: (_, context) => spelled("settles", context),
   },

@@ -36,6 +36,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.gateway.routes.records.blocked_steps import TRUCKS_COMPARED, newly_stopped, trucks_of
 from comity._api.gateway.routes.records.new_doubts import Doubt, doubts_of
+from comity._api.gateway.routes.records.other_carriers import carrier_warnings
 from comity._api.gateway.routes.records.predicted_verdicts import (
     TRUCKS_JUDGED,
     PredictedVerdict,
@@ -199,6 +200,8 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
                 results[-1]["detail"] = prediction.detail
             if statement.kind == "declaration.assign_import" and prediction.before is not None:
                 results[-1] |= assigned_imports(prediction.before, statement.payload)
+            if statement.kind == "escort.plan" and caller.sees_all and prediction.outcome is Outcome.ACCEPTED:
+                results[-1]["warnings"] += await carrier_warnings(gateway, caller, prediction.record)
         are_accepted = all(each.outcome is Outcome.ACCEPTED for each in predictions)
         if caller.sees_all and are_accepted and is_decision_on_imports(statements):
             first, last = predictions[0], predictions[-1]
