@@ -12,6 +12,7 @@ Paths are relative to the file.
 | `copy_from` | the other side's gateways, if changed since the founding: `["cn-gacc=https://gw.example"]`, or `[]` |
 | `peers` | the other side's validators that have moved, as `{ cn-gacc-1 = "198.51.100.7:7000" }` |
 | `gateway_ca` | your gateways' private CA for HTTPS; by default your own, if one serves `certificate.pem` directly |
+| `gateways_open_sealed_data` | `false` keeps [the envelope key](docs/reference/sealed-data.md) from your gateways |
 | `backup` | the gateway whose machine makes hourly backups in `/var/backups/comity`, if not the first; or `false` |
 | `monitoring` | the machine that gets `/etc/comity/prometheus.yaml`, with all targets and the alerts |
 | `listen_host` | where programs listen, if not at their machine's address |
@@ -75,6 +76,7 @@ KINDS = {
     "fleets": ProgramKind("fleet", 9480, 1),
     "connectors": ProgramKind("connect", 9464, 1),
 }
+_OPEN_SEALED_DATA = "gateways_open_sealed_data"
 _is_name = re.compile(r"[a-z0-9][a-z0-9-]{0,47}").fullmatch
 _is_host = re.compile(r"[\w.-]+|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]+", re.ASCII).fullmatch
 
@@ -134,6 +136,8 @@ class Installation:
     copy_from: tuple[str, ...] | None
     peers: dict[str, Address]
     gateway_ca: Path | None
+    # None if the file does not say.
+    gateways_open_sealed_data: bool | None
     backup: str
     monitoring: str
     listen_host: str
@@ -191,6 +195,7 @@ def load_installation(path: Path) -> Installation:
         copy_from=table.texts("copy_from") if "copy_from" in table else None,
         peers=_peers(table.subtable("peers")) if "peers" in table else {},
         gateway_ca=table.file("gateway_ca") if "gateway_ca" in table else own_ca,
+        gateways_open_sealed_data=table.flag(_OPEN_SEALED_DATA) if _OPEN_SEALED_DATA in table else None,
         backup=_backup(table, gateways),
         monitoring=table.choice("monitoring", tuple(machines)) if "monitoring" in table else "",
         listen_host=listen_host,

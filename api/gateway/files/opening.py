@@ -8,8 +8,11 @@ No decrypted data is written to the disk.
 
 ## Letting the gateway open
 
-An authority can list its envelope keys in its gateway's `attachments.envelope_keys`, so that officers need no key file.
-This is off by default, because of [its risk](docs/explanations/threat-model.md#a-gateway-with-the-envelope-key).
+Officers read sealed data in the console only if their gateway has an envelope key, in `attachments.envelope_keys`.
+`comity install` gives it to the gateways of a new installation. Because of
+[the risk](docs/explanations/threat-model.md#a-gateway-with-the-envelope-key), you can keep it away with
+`gateways_open_sealed_data = false` in the installation's file. Officers then use the commands, with the key's file.
+An installation from release 0.14.0 or earlier gives its gateways the key only if that setting is `true`.
 
 The gateway decrypts sealed fields and documents for the officers and the customs system of its own authority, and for
 the declarant and its successors. The other authority's officers use their own gateway. Auditors, registrars and

@@ -109,8 +109,9 @@ def network() -> None:
 @click.option("--base-port", type=click.IntRange(1024, 65000), help="First port; free ports if not given.")
 @click.option("--witness", metavar="PARTY", help="A neutral party with one validator, which votes but does not cosign.")
 @click.option(
-    "--documents",
-    is_flag=True,
+    "--documents/--no-documents",
+    default=True,
+    show_default=True,
     help="Make each authority's envelope key, and give it to its gateway.",
 )
 @_CORRIDOR
@@ -132,7 +133,7 @@ def network_init(
     parameters: tuple[str, ...],
     contracts: tuple[str, ...],
     as_json: bool,
-    documents: bool = False,
+    documents: bool = True,
     corridor: Corridor | None = None,
     production: bool = False,
 ) -> None:
@@ -294,9 +295,10 @@ def _show_network(made: Network) -> None:
     for gateway_node in made.gateways:
         if exists(gateway_node.config.with_name(COPIER_KEY)):
             click.echo(enrolment_advice(gateway_node.config, gateway_node.authority, gateway_node.name))
-    prepared = [each.key("envelope") for each in made.authorities if exists(each.key("envelope"))]
-    for path in prepared:
-        click.echo(f"its registrar publishes the envelope key: comity envelope publish-key --public-key {path}.pub")
+    prepared = [each for each in made.authorities if exists(each.key("envelope"))]
+    for side in prepared:
+        key = ("--authority", side.name, "--public-key", f"{side.key('envelope')}.pub")
+        click.echo(f"its registrar publishes the envelope key: {command('envelope', 'publish-key', *key)}")
     if not prepared:
         click.echo(
             "declarants can hide private fields when each authority has published an envelope key: comity "

@@ -1,4 +1,4 @@
-"""Decides where an installation's gateways copy from, and finds the settings with which they would be unsafe."""
+"""Decides where an installation's gateways copy from, what they may open, and which settings would be unsafe."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -7,13 +7,14 @@ from comity._api.runtime.proxies import is_loopback
 from comity._ledger.paths import descendants, exists, read_if_present
 from comity._nodes.config.gateway_rules import OWN_CERTIFICATE, storage_fault
 from comity._nodes.config.installation import Installation, Program
-from comity._nodes.setup.installation.history import ADOPTED
+from comity._nodes.setup.installation.history import ADOPTED, OPENS_BY_DEFAULT
 from comity._nodes.setup.installation.settings import flatten, merge, values_of
 from comity._nodes.setup.provisioning.document_exchange import parse_sources, partner_ca_file, with_partner_cas
 from comity._nodes.setup.provisioning.founding import partner_sources
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
 
 _SOURCES = ("attachments", "copy", "sources")
+_ENVELOPE_KEYS = ("attachments", "envelope_keys")
 
 
 def copy_sources(site: Installation, gateway: Program) -> list[dict[str, str]]:
@@ -23,6 +24,16 @@ def copy_sources(site: Installation, gateway: Program) -> list[dict[str, str]]:
     else:
         sources = [] if _SOURCES in flatten(_own_settings(site, gateway)) else partner_sources(site.folder)
     return with_partner_cas(sources, [each["authority"] for each in sources if _partner_ca(site, each["authority"])])
+
+
+def opens_sealed_data(site: Installation) -> bool:
+    choice = site.gateways_open_sealed_data
+    return exists(site.folder / OPENS_BY_DEFAULT) if choice is None else choice
+
+
+def names_envelope_keys(site: Installation, gateway: Program) -> bool:
+    """Return whether the operator lists a gateway's envelope keys, here or in its gateway.toml."""
+    return _ENVELOPE_KEYS in flatten(_own_settings(site, gateway)) | flatten(gateway.settings)
 
 
 def partner_ca_files(site: Installation, settings: dict[str, Any]) -> dict[str, bytes]:
@@ -52,6 +63,8 @@ def unsafe_settings(site: Installation) -> Iterator[str]:
     if fault := storage_fault(settings):
         yield fault
     for gateway in gateways:
+        if site.gateways_open_sealed_data is False and flatten(settings[gateway.name]).get(_ENVELOPE_KEYS):
+            yield f"gateways.{gateway.name}: has envelope_keys, but gateways_open_sealed_data is false: remove one"
         if fault := _tls_fault(site, gateway, settings[gateway.name]):
             yield f"gateways.{gateway.name}: {fault}"
     has_sources = all(_SOURCES in flatten(each) for each in settings.values())

@@ -14,6 +14,8 @@ from comity._nodes.setup.installation.settings import values_of
 HISTORY = "applied.toml"
 # Exists from the founding until `registry.require_steps` is signed, which could stop an adopted post's terminals.
 NEW_INSTALLATION = "new-installation"
+# Written at the founding. An earlier release promised that gateways get no envelope key unless the operator asks.
+OPENS_BY_DEFAULT = "gateways-open-sealed-data"
 # In the folder of a program whose key `comity install` did not make.
 ADOPTED = ".adopted"
 

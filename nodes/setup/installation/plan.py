@@ -56,7 +56,7 @@ from comity._nodes.contexts import Context, ContextFolder
 from comity._nodes.setup.installation import certificate_trust, delivered, gateways, machine_folders, programs
 from comity._nodes.setup.installation.changes import Changes, files_in
 from comity._nodes.setup.installation.enrolments import REASON, Draft, Enrolment, LedgerView
-from comity._nodes.setup.installation.history import ADOPTED, HISTORY, NEW_INSTALLATION, History
+from comity._nodes.setup.installation.history import ADOPTED, HISTORY, NEW_INSTALLATION, OPENS_BY_DEFAULT, History
 from comity._nodes.setup.installation.machine_folders import BUNDLE, FIRST_START, HOME, MANIFEST
 from comity._nodes.setup.installation.settings import (
     changed_settings,
@@ -66,7 +66,7 @@ from comity._nodes.setup.installation.settings import (
     values_of,
     with_defaults,
 )
-from comity._nodes.setup.provisioning.document_exchange import parse_sources
+from comity._nodes.setup.provisioning.document_exchange import ENVELOPE_KEY, envelope_key_files, parse_sources
 from comity._nodes.setup.provisioning.founding import has_other_gateways, make_part
 from comity._nodes.setup.provisioning.rehearsal_network import check_authority, load_network
 
@@ -77,6 +77,13 @@ _NOT_CARRIED = ("data", "attachments", RECORDS)
 def _check_gateways(site: Installation) -> None:
     if faults := [f"{site.path}: {fault}" for fault in gateways.unsafe_settings(site)]:
         raise ConfigError("\n".join(faults))
+
+
+def _new_envelope_key(site: Installation, changes: Changes) -> EnvelopePrivateKey:
+    key = EnvelopePrivateKey.generate()
+    for path, content in envelope_key_files(site.keys, key).items():
+        changes.write(path, content)
+    return key
 
 
 def plan_founding(site: Installation) -> Changes:
@@ -99,6 +106,8 @@ def plan_founding(site: Installation) -> Changes:
             gateway_urls=site.urls,
         )
         changes.add("create", part, create)
+        _new_envelope_key(site, changes)
+        changes.write(site.folder / OPENS_BY_DEFAULT, b"")
     elif [each.peer_address for each in load_network(site.folder).validators] != addresses:
         raise ConfigError(f"{part} has other validators than the file: move its folder away, and send the new part")
     elif site.country not in [each.country for each in load_network(site.folder).authorities]:
@@ -268,6 +277,8 @@ class Planner:
         self._changes.warnings += programs.check_identity(program, home, site.authority)
         delivered.keep_replaced_keys(site, program, files, self._changes)
         new = programs.new_secrets(program)
+        if program.kind == "gateways":
+            self._plan_envelope_key(program, files)
         is_new_gateway = program.kind == "gateways" and all(
             each.name != program.name for each in self._network.gateways
         )
@@ -321,6 +332,25 @@ class Planner:
             earlier_keys = delivered.public_keys(site, program, key)
             self._want(Enrolment(participant, (_ROLES[program.kind],), public, program.post, steps, earlier_keys))
         return files, source
+
+    def _plan_envelope_key(self, gateway: Program, files: dict[str, bytes]) -> None:
+        """Put the authority's envelope key among a gateway's files, or take it away."""
+        site, changes = self._site, self._changes
+        original, copy = site.keys / ENVELOPE_KEY, site.folder / gateway.folder / ENVELOPE_KEY
+        if ENVELOPE_KEY in files and site.gateways_open_sealed_data is False:
+            if files.pop(ENVELOPE_KEY) != read_if_present(original):
+                raise ConfigError(f"{copy} may be the last copy of that key: move it to {original}, or to a safe place")
+            changes.add("remove", copy, copy.unlink)
+            changes.warnings.append(f"delete {ENVELOPE_KEY} on the machine of {gateway.name} and in its backups too")
+        elif ENVELOPE_KEY not in files and gateways.opens_sealed_data(site):
+            if gateways.names_envelope_keys(site, gateway):
+                return
+            if (key := read_if_present(original)) is None:
+                raise ConfigError(
+                    f"{original} is missing: put your envelope key there, or set gateways_open_sealed_data = false"
+                )
+            files[ENVELOPE_KEY] = key
+            changes.write(copy, key)
 
     def _is_adopted(self, participant: str, home: Path) -> bool:
         """Whether a program has its key elsewhere. The answer is kept, for plans during an outage."""
@@ -403,11 +433,8 @@ class Planner:
         founder, marker = f"{site.authority}/registrar", site.folder / NEW_INSTALLATION
         published = ledger.envelope_keys(site.authority)
         if not published:
-            path = site.keys / "envelope.key"
-            saved = read_if_present(path)
-            key = EnvelopePrivateKey.generate() if saved is None else EnvelopePrivateKey.from_pem(saved)
-            if saved is None:
-                changes.write(path, key.to_pem())
+            saved = read_if_present(site.keys / ENVELOPE_KEY)
+            key = _new_envelope_key(site, changes) if saved is None else EnvelopePrivateKey.from_pem(saved)
             payload = {"authority": site.authority, "key": key.public}
             found.append(Draft("registry.publish_envelope_key", site.registrar, payload))
         for number, public in enumerate(published, start=1):

@@ -16,9 +16,9 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.paths import exists
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
-from comity._nodes.setup.installation.gateways import copy_sources
+from comity._nodes.setup.installation.gateways import copy_sources, names_envelope_keys, opens_sealed_data
 from comity._nodes.setup.installation.settings import merge
-from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id
+from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, ENVELOPE_KEY, copier_id
 from comity._nodes.setup.provisioning.node_folders import (
     NEW_GATEWAY_SETTINGS,
     FileContents,
@@ -130,6 +130,8 @@ def _gateway_settings(site: Installation, gateway: Program) -> dict[str, Any]:
     }
     if sources := copy_sources(site, gateway):
         settings["attachments"] = {"copy": {"sources": sources}}
+    if opens_sealed_data(site) and not names_envelope_keys(site, gateway):
+        merge(settings, {"attachments": {"envelope_keys": [ENVELOPE_KEY]}}, {})
     return settings
 
 

@@ -85,6 +85,11 @@ def new_copier_key(config: Path) -> FileContents:
     return {config.with_name(COPIER_KEY): key.to_pem(), config.with_name(f"{COPIER_KEY}.pub"): key.public.cose_key}
 
 
+def envelope_key_files(folder: Path, key: EnvelopePrivateKey) -> dict[Path, bytes]:
+    """Return the files of an authority's first envelope key, in the folder of its keys."""
+    return {folder / ENVELOPE_KEY: key.to_pem(), folder / f"{ENVELOPE_KEY}.pub": key.public_pem()}
+
+
 def with_envelope_keys(files: FileContents, config: Path, keys: Sequence[EnvelopePrivateKey]) -> FileContents:
     """Return `files` with envelope keys in a gateway's folder, and named in the generated `files[config]`."""
     names = [ENVELOPE_KEY if number == 1 else f"envelope-{number}.key" for number in range(1, len(keys) + 1)]

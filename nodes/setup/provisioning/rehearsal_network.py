@@ -51,7 +51,13 @@ from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.config import Address, ConfigError, parse_address
 from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, required_values_refusal, with_required_values
 from comity._nodes.config.gateway_rules import check_shared_storage, default_tls
-from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
+from comity._nodes.setup.provisioning.document_exchange import (
+    COPIER_KEY,
+    copier_id,
+    envelope_key_files,
+    with_copying,
+    with_envelope_keys,
+)
 from comity._nodes.setup.provisioning.founding_corridor import corridor_refusal
 from comity._nodes.setup.provisioning.node_folders import (
     NEW_GATEWAY_SETTINGS,
@@ -220,7 +226,8 @@ def init_network(
     - `base_port`: the first of consecutive ports. By default, free ports are chosen.
     - `witness`: a neutral party that gets one validator, which votes but does not cosign.
     - `plaintext`: the gateways serve plain HTTP even beyond loopback.
-    - `copying`: the gateways copy each other's attachments, once the registrars have sent `document_statements`.
+    - `copying`: as in an installation, the gateways watch their validators, and copy each other's attachments once the
+      registrars have sent `document_statements`.
     - `documents`: they also have their authority's envelope key.
     """
     root = Path(directory).resolve()
@@ -290,7 +297,7 @@ def init_network(
     if documents:
         files = _with_envelope_keys(files, network)
     if copying or documents:
-        files = _with_copying(files, network, {each.name: each.ca_certificate for each in parties})
+        files = _with_copying_and_watching(files, network, {each.name: each.ca_certificate for each in parties})
     write_files(files | {root / "network.toml": network_toml(network)})
     return network
 
@@ -304,18 +311,20 @@ def check_single_gateways(network: Network) -> None:
 def _with_envelope_keys(files: FileContents, network: Network) -> FileContents:
     keys = {each.name: EnvelopePrivateKey.generate() for each in network.authorities}
     for authority in network.authorities:
-        key, path = keys[authority.name], authority.key("envelope")
-        files = files | {path: key.to_pem(), path.with_name(f"{path.name}.pub"): key.public_pem()}
+        files = files | envelope_key_files(authority.directory, keys[authority.name])
     for gateway in network.gateways:
         files = with_envelope_keys(files, gateway.config, [keys[gateway.authority]])
     return files
 
 
-def _with_copying(files: FileContents, network: Network, cas: Mapping[str, bytes]) -> FileContents:
+def _with_copying_and_watching(files: FileContents, network: Network, cas: Mapping[str, bytes]) -> FileContents:
     for gateway in network.gateways:
         others = [each for each in network.gateways if each is not gateway]
         sources = [{"authority": each.authority, "url": network.url(each)} for each in others]
         files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), sources, cas)
+        for each in (each for each in network.validators if each.authority == gateway.authority):
+            watched = toml_text({"name": each.name, "metrics": str(each.http_address)})
+            files[gateway.config] = f"{files[gateway.config]!s}\n[[watched]]\n{watched}"
     return files
 
 

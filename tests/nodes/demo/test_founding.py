@@ -35,6 +35,7 @@ def settings_in(folder):
     for name in ("kz-kgd-1/validator.toml", "kz-kgd-gateway-1/gateway.toml"):
         values = flatten(tomllib.loads(next(folder.rglob(name)).read_text()), (Path(name).stem,))
         settings |= {".".join(path): value for path, value in values.items() if ADDRESSES.isdisjoint(path)}
+    settings["gateway.watched"] = [each["name"] for each in values.get(("gateway", "watched"), ())]
     settings["validator.authorities"].sort(key=itemgetter("name"))
     return settings
 
@@ -67,10 +68,7 @@ FOUNDERS = {
 @pytest.mark.parametrize("founder", FOUNDERS)
 def test_a_founder_has_the_settings_of_an_installation_that_chooses_nothing(founder, installed, tmp_path):
     FOUNDERS[founder](tmp_path)
-    settings = settings_in(tmp_path)
 
-    # Each authority decides whether its gateway opens sealed fields. Visitors have no key file, so for them it does.
-    opens_sealed_fields = settings.pop("gateway.attachments.envelope_keys", None) is not None
-    assert opens_sealed_fields == (founder != "network init")
-    assert settings == installed
+    assert settings_in(tmp_path) == installed
+    assert installed["gateway.attachments.envelope_keys"] == ["envelope.key"]
     assert installed["parameters"]["corridor"] == pilot_corridor().text()

@@ -10,8 +10,10 @@ from pathlib import Path
 import pytest
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
+from comity._nodes.config import load_gateway_config
 from comity._nodes.config.installation import load_installation
 from comity._nodes.setup.installation import delivered
+from comity._nodes.setup.installation.history import OPENS_BY_DEFAULT
 from tests.nodes.setup.installation.desk_support import (
     FILE,
     HOME,
@@ -61,6 +63,37 @@ def test_a_new_connector_cancels_unused_plans_and_an_existing_one_has_to_opt_in(
     apply()
     install("region")
     assert "cancels_unused_plans" not in config.read_text()
+
+
+def envelope_keys_of_gateways():
+    """Return the keys with which the gateways would start, and the copies of keys that are to reach machines."""
+    configs = map(load_gateway_config, MACHINES.rglob("gateway.toml"))
+    named = {key.to_pem() for config in configs for key in config.envelope_keys}
+    return named, {path.read_bytes() for path in MACHINES.rglob("envelope.key")}
+
+
+def test_the_gateways_of_a_new_installation_get_the_envelope_key():
+    apply()
+    key = (load_installation(FILE).keys / "envelope.key").read_bytes()
+    assert envelope_keys_of_gateways() == ({key}, {key})
+
+
+@pytest.mark.parametrize("had_it", [False, True])
+def test_one_setting_keeps_the_envelope_key_away(had_it):
+    if had_it:
+        apply()
+    output = apply("country =", "gateways_open_sealed_data = false\ncountry =")
+    assert envelope_keys_of_gateways() == (set(), set())
+    assert ("delete envelope.key on the machine" in output) == had_it
+    assert "No changes." in apply()
+
+
+def test_an_earlier_installation_gives_out_the_envelope_key_only_when_asked():
+    Path("ru-fts", OPENS_BY_DEFAULT).unlink()
+    apply()
+    assert envelope_keys_of_gateways() == (set(), set())
+    apply("country =", "gateways_open_sealed_data = true\ncountry =")
+    assert all(envelope_keys_of_gateways())
 
 
 def test_a_machine_gets_only_its_own_secrets_also_after_a_program_has_moved():
@@ -296,6 +329,7 @@ def test_an_installation_of_0_7_0_keeps_what_was_changed_on_its_machine(tmp_path
     for site_file in tmp_path.glob("*.toml"):  # that release does not know this setting of the examples
         site_file.write_text(re.sub(r"(zero_between_trucks|customs_lane) = true\n", "", site_file.read_text()))
     FILE.write_text(f'copy_from = ["cn-gacc=http://127.0.20.1:8080"]\nbackup = "ru-fts-gateway-1"\n{FILE.read_text()}')
+    Path("ru-fts", OPENS_BY_DEFAULT).unlink()  # that release's founding did not write it
     script = EARLIER_INSTALLATION.format(host=inspect.getsource(RecordingHost))
     Checkout(RELEASES["0.7.0"], tmp_path / "earlier").python("-c", script)
     edit(FILE, '"seal"]\n', '"seal"]\ncustoms_lane = true\n')
