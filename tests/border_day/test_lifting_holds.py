@@ -2,6 +2,7 @@
 
 import json
 from contextlib import suppress
+from types import SimpleNamespace
 from unittest import mock
 
 import pytest
@@ -561,6 +562,23 @@ def test_the_list_of_trips_names_an_open_alarm_beside_another_finding(site):
     site.ledger.do("read", GATE, mrn, {"found": ["alarm of portal"]})
     (row,) = site.gateway.ask("trips")["trips"]
     assert stopped_text(row) == "alarm"
+
+
+@pytest.mark.parametrize("required", [("portal",), ()])
+def test_an_approval_and_the_list_say_that_a_systems_no_still_stops_the_truck(tmp_path, monkeypatch, required):
+    with gateway_site(tmp_path, required=required) as site:
+        monkeypatch.setattr(truck_holds, "time", SimpleNamespace(sleep=lambda _: site.wait(1)))
+        mrn = trip(site.ledger, "started")
+        site.drive_in(site.first, mrn)
+        site.first.hear("portal", answer="no", plate=PLATE)
+        site.wait()
+
+        listed = site.comity("movement", "list", *GATEWAY, status=0).stdout
+        approval = ("--lane", site.first.who, "--stands-in-for", "portal")
+        approved = site.comity("movement", "read", mrn, *approval, *GATEWAY, status=0).stderr
+
+    assert "objection, portal: no" in listed
+    assert ("the no still stands" in approved) == bool(required)
 
 
 def test_a_lane_lifts_only_the_holds_that_an_order_names(site):

@@ -256,6 +256,11 @@ def test_a_decision_on_a_truck_leads_to_the_state_and_the_verdict_of_its_row(gat
     assert in_order(post, mrn) == trip.verdict
 
 
+def test_cancelling_a_trip_does_not_read_as_a_failure(gateway, post):
+    mrn = post.trip(post.declare(), "sealed")
+    assert f"{mrn}: ended as cancelled (entry" in gateway.run(KZ, f"movement end {mrn} --result cancelled {WHY}").stdout
+
+
 @pytest.mark.parametrize("steps", DECLARATIONS.values(), ids=DECLARATIONS)
 def test_a_decision_on_a_declaration_leads_to_the_state_of_its_row(gateway, post, steps):
     ucr = c.make_ucr(71)

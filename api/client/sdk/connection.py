@@ -107,7 +107,7 @@ from comity._api.client.sdk.results import (
 )
 from comity._api.client.sdk.signing import IDEMPOTENCY_KEY, Identity, KeySource, Payload, TrustSource, stated_arguments
 from comity._api.client.sender.files import with_files
-from comity._api.client.sender.queue import Queue, Refusal
+from comity._api.client.sender.queue import INCIDENT, POSITION, Queue, Refusal
 from comity._api.client.sender.runtime import AsyncRuntime
 from comity._api.client.sender.sender import PATIENCE_S, is_signed_by
 from comity._api.client.sender.verdicts import is_from_gateway
@@ -335,8 +335,11 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
     ) -> Result[Any]:
         """Sign and send a statement of any kind. The methods of the handles do this, with typed arguments."""
         deadline_s = self._delivery.deadline_s()
-        # A movement's step is urgent, and must reach the outbox even if no gateway answers.
-        if not self._has_compared_authority and not kind.startswith("escort."):
+        # A report must not wait for a silent gateway, and a step must reach the outbox's folder first.
+        # A truck may also list the gateways of both sides.
+        is_device = self._settings.folder is not None or len(self._delivery.clients) > 1
+        is_urgent = kind in (INCIDENT, POSITION) or (kind.startswith("escort.") and is_device)
+        if not self._has_compared_authority and not is_urgent:
             await self._compare_authority(deadline_s)
         if plans.needs_defaults(kind, payload or {}):
             payload = await self._with_client(

@@ -144,7 +144,9 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any]) -
         details += (f"  {each}" for each in retraction_lines(record))
     if record and contract in ("registry", "equipment", "weather"):
         details += fact_lines({"contract": contract, "record": record})
-    session.show(result, [f"{shown}: {state or 'recorded'} (entry {receipt.index})", *details])
+    # A cancelled trip's state is `refused`, which would read as if the command had failed.
+    done = f"ended as {payload['result']}" if kind == "escort.end" and state == "refused" else state
+    session.show(result, [f"{shown}: {done or 'recorded'} (entry {receipt.index})", *details])
 
 
 def _query_impossible_plates(plates: Mapping[str, str]) -> None:

@@ -96,7 +96,7 @@ _add(
     movement,
     "escort",
     *(lists.movements, lists.requests, lists.holds, tasks.certificate, tasks.hold, tasks.seize),
-    *event_commands("escort", plans.plan, truck_holds.incident, truck_holds.resume),
+    *event_commands("escort", plans.plan, truck_holds.incident, truck_holds.read, truck_holds.resume),
     plans.request,
     event_command("trip.withdraw", "withdraw-request"),
     event_command("trip.decline", "decline-request"),

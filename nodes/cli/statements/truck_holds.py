@@ -14,13 +14,14 @@ from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._ledger.safe_text import printable_line
 from comity._nodes.cli import truck_hold_review as review
 from comity._nodes.cli.dry_run import is_dry_run
+from comity._nodes.cli.lane_stops import lane_stops
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import Session
 from comity._nodes.cli.statements.commands import decide, event_command, event_payload
-from comity._nodes.cli.subjects import mrn_of
+from comity._nodes.cli.subjects import mrn_of, subject_of
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
-_INCIDENT, _RESUME = "escort.incident", "escort.resume"
+_INCIDENT, _READ, _RESUME = "escort.incident", "escort.read", "escort.resume"
 _POLL_S = 0.5
 _REASON_FIELDS = {"note", "reason", "reason_code"}
 _LEFT_FOR = {
@@ -222,6 +223,23 @@ def _resume(session: Session, typed: str, given: dict[str, Any]) -> None:
     resume_trip(session, mrn, event_payload(session, _RESUME, mrn, given), given["lift_alarm"])
 
 
+def _read(session: Session, typed: str, given: dict[str, Any]) -> None:
+    mrn = subject_of(session.client, "escort", typed, "decision")
+    payload = event_payload(session, _READ, mrn, given)
+    decide(session, _READ, mrn, payload)
+    if "stands_in_for" not in payload or is_dry_run():
+        return
+    # Only the lane knows whether an officer may overrule this system.
+    for _ in range(round(SILENT_AFTER_S / _POLL_S)):
+        cause = lane_stops(session).get(mrn, "")
+        if not any(f"{system}: no" in cause for system in payload["stands_in_for"]):
+            return
+        time.sleep(_POLL_S)
+    advice = "An officer cannot overrule a system whose yes the lane requires"
+    click.echo(printable_line(f"warning: the no still stands, and the truck stays ({cause}). {advice}"), err=True)
+
+
+read = event_command(_READ, run=_read)
 incident = event_command(_INCIDENT, run=_incident)
 resume = event_command(
     _RESUME, run=_resume, about="It also lifts this side's hold. Answer an alarm, and a held truck's findings, first."

@@ -81,6 +81,8 @@ def test_a_wrong_key_is_rejected_and_a_wrong_trust_file_is_named_before_signing(
         pytest.raises(Misuse, match="a gateway of kz-kgd, but you connect as a participant of cn-gacc"),
     ):
         officer.declaration(ucr).register()
+    with connected(world, OFFICER, trust=world.trust(CN)) as officer, pytest.raises(Misuse, match="a gateway of"):
+        officer.movement("26KZ000009000900J4").start()
     with connected(world, OFFICER) as officer:
         assert officer.declaration(ucr).register().state == "registered"
 
