@@ -17,6 +17,7 @@ from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.http import AsyncClient, RejectedStatement, Retry, TokenSigner
 from comity._api.client.onboard import OnboardDevice
 from comity._ledger.algorithms import PrivateKey
+from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._ledger.paths import exists
 from comity._nodes.demo.authoring.scenario import Post
@@ -161,7 +162,7 @@ async def running_lane(
     )
     folder.mkdir(parents=True, exist_ok=True)
     async with AsyncExitStack() as stack:
-        ledger = traffic.genesis_sha256
+        ledger = genesis_sha256_of(running.network.genesis.read_bytes())
         signer = TokenSigner(
             key, participant=terminal, origin=running.network.origin, authority=side.name, genesis_sha256=ledger
         )

@@ -14,6 +14,8 @@ from comity._api.protocol.payload_fields import decision_subject
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.trip_request import Trip as TripRequest
+from comity._contracts.kernel.schema import PayloadError
+from comity._contracts.kernel.trip_references import reference_of
 from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.traffic import OF_TRAFFIC, POLL_S, TrafficGenerator, Trip
 
@@ -28,7 +30,7 @@ def is_left_to_routine(
     if isinstance(record, Movement):
         name = "".join(ucr for ucr, _ in record.plan.declarations)
     else:
-        name = record.ucr if isinstance(record, Declaration) else record.subject
+        name = record.ucr if isinstance(record, Declaration) else reference_of(record.subject)
     has_waited = time.time() - record.since_ms / 1000 >= traffic.pace.patience_s
     return bool(OF_TRAFFIC.fullmatch(name)) or (has_clerks and (has_waited or traffic.decides_soon(authority)))
 
@@ -45,7 +47,7 @@ class Clerks:
         while True:
             await asyncio.sleep(2 * POLL_S)
             for authority, client in self._clients.items():
-                with contextlib.suppress(ClientError):
+                with contextlib.suppress(ClientError, PayloadError):
                     for item in [each async for each in client.work("declaration")]:
                         await self._decide(authority, item)
                     for record in [each async for each in client.movements(state="planned")]:

@@ -16,14 +16,13 @@ from comity._contracts.execute import BlockExecution, genesis_state
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import decode_parameter, parameter_key
 from comity._ledger.algorithms import ES256, PrivateKey
-from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.authoring.scenario import Authority, Scenario, Truck
-from comity._nodes.demo.pictures import hash_of, picture
+from comity._nodes.demo.participants import Participants
+from comity._nodes.demo.pictures import picture
 from comity._nodes.demo.practice_lot import carry_lot, declare_lot, lots_of
 from comity._nodes.demo.traffic import BROKEN, DIFFERS, TARE_G, TrafficGenerator, TrafficTiming, Trip
-from comity._nodes.setup.provisioning.rehearsal_network import Network
 
 DAY_S: Final = 86_400
 _SEED: Final = 2025
@@ -52,19 +51,15 @@ _INCIDENTS: Final = (BROKEN, DIFFERS, *(0,) * 22)
 
 
 class RecordedTraffic(TrafficGenerator):
-    """Executes statements in memory instead of sending them, and collects them in blocks."""
+    """Has the SDK sign statements, executes them in memory instead of sending them, and collects them in blocks."""
 
-    def __init__(self, scenario: Scenario, keys: Mapping[str, PrivateKey], network: Network) -> None:
-        raw = network.genesis.read_bytes()
-        super().__init__(
-            scenario, keys, {}, TrafficTiming(step_s=0, patience_s=0), genesis_sha256=genesis_sha256_of(raw)
-        )
-        genesis = Genesis.decode(raw)
+    def __init__(self, scenario: Scenario, cast: Participants) -> None:
+        super().__init__(scenario, cast, TrafficTiming(step_s=0, patience_s=0))
+        genesis = Genesis.decode(cast.running.network.genesis.read_bytes())
         self.blocks: list[tuple[int, list[bytes]]] = []
-        # The photos to upload, each with a statement that refers to it, by authority and picture.
-        self.photos: dict[tuple[str, str], tuple[bytes, str]] = {}
+        # The photos to upload, by authority and content, each with a statement that refers to it.
+        self.photos: dict[tuple[str, bytes], str] = {}
         self.envelopes: dict[str, bytes] = {}  # to upload, by UCR
-        self._network = network
         self._state = genesis_state(genesis)
         self._time_ms = genesis.time_ms + 1_000
         self._random = random.Random(_SEED)
@@ -79,7 +74,7 @@ class RecordedTraffic(TrafficGenerator):
             self._time_ms += round(self._random.triangular(*_MINUTES[kind], _MINUTES[kind][0]) * 60_000)
         if not self.blocks or self.blocks[-1][0] != self._time_ms:
             self.blocks.append((self._time_ms, []))
-        statement = self.sign(who, kind, subject, payload)
+        statement = self.cast.connection(who)._identity.sign(kind, subject, payload, self.now_s())
         execution = BlockExecution(self._state, self._time_ms, len(self.blocks))
         outcome = execution.execute(statement, lambda _statement, _key: None)
         if outcome is not Outcome.ACCEPTED:
@@ -91,15 +86,13 @@ class RecordedTraffic(TrafficGenerator):
             else:
                 self._state[key] = value
         self.blocks[-1][1].append(statement.raw)
+        if "photo" in payload:
+            self.photos.setdefault((ground, payload["photo"]), statement.id_hex)
         return statement.id_hex
 
-    async def photographed(
-        self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
-    ) -> None:
+    def photo(self, name: str, subject: str) -> bytes:
         # All trips share a few photos, because copying hundreds would occupy the gateways for minutes.
-        photo = picture(name, ground)
-        statement_id = await self.submit(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
-        self.photos.setdefault((ground, name), (photo, statement_id))
+        return picture(name, "history")
 
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
         contract = "escort" if collection == "movements" else "declaration"
@@ -115,7 +108,7 @@ class RecordedTraffic(TrafficGenerator):
         while self.now_s() < until_s - _LONGEST_TRIP_S:
             while lots and self.now_s() >= until_s - _OLDEST_LOT_S:
                 lot = lots.pop(0)
-                self.envelopes[lot.ucr] = await declare_lot(self, self._network, lot)
+                self.envelopes[lot.ucr] = await declare_lot(self, self.cast.running.network, lot)
                 await carry_lot(self, lot)
             await self._new_trip(self._random.choice(trucks), self._random.choice(_INCIDENTS)).take()
             await asyncio.sleep(0)  # nothing else here waits, and Ctrl-C takes effect only at a wait

@@ -80,7 +80,7 @@ async def attest_fleet(traffic: TrafficGenerator, clients: Mapping[str, AsyncCli
             await clients[side.name].record("equipment", subject)
         except NotFound:  # otherwise an earlier run or a visitor has entered it
             for officer, event in ((side.officer, "register"), (side.second_officer, "attest")):
-                await traffic.submit(officer, side.name, f"equipment.{event}", subject, particulars)
+                await traffic.submit(officer, side.name, f"equipment.{event}", plate, particulars)
 
     async with asyncio.TaskGroup() as attesting:
         for truck in trucks_in_turn(scenario):

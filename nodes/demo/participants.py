@@ -1,8 +1,9 @@
-"""Signs, reads and runs commands as the participants of a scenario that is a program."""
+"""Signs, reads and runs commands as the participants of a program scenario or of the practice traffic."""
 
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping
+from contextlib import suppress
 from datetime import UTC, datetime
 from functools import partial
 from itertools import count
@@ -18,10 +19,15 @@ from comity._nodes.demo.checks.archive import CommandResult, run_comity
 from comity._nodes.demo.customs_numbers import declaration_number
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.steps import CheckFailed, require
-from comity._nodes.setup.provisioning.rehearsal_network import document_statements
+from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements
 
 _PATIENCE_S: Final = 60.0
 _POLL_S: Final = 0.2
+_CLOSING_S: Final = 5.0
+
+
+def trust_file(network: Network, authority: str) -> Path:
+    return next(each.policy.with_suffix(".trust") for each in network.authorities if each.name == authority)
 
 
 async def eventually[T](what: str, ask: Callable[[], Awaitable[T]], holds: Callable[[T], object] = bool) -> T:
@@ -47,7 +53,7 @@ class Participants:
         self.running = running
         self.keys = keys
         self._work = work
-        self._connections: dict[str, AsyncConnection] = {}
+        self._connections: dict[tuple[str, str], AsyncConnection] = {}
         self._serials = count(1)
 
     def side_of(self, who: str) -> str:
@@ -55,15 +61,17 @@ class Participants:
         return next(side.name for side in sides if namespace in (side.name, side.country.lower()))
 
     async def aclose(self) -> None:
-        for connection in self._connections.values():
-            await connection.close()
+        with suppress(TimeoutError):  # during an outage, a connection would wait for its photos to be uploaded
+            async with asyncio.timeout(_CLOSING_S):
+                await asyncio.gather(*(each.close() for each in self._connections.values()))
 
-    def connection(self, who: str) -> AsyncConnection:
-        if who not in self._connections:
-            side = next(each for each in self.running.network.authorities if each.name == self.side_of(who))
-            url, trust = self.running.url(side.name), side.policy.with_suffix(".trust")
-            self._connections[who] = connect_async(url, participant=who, key=self.keys[who], trust=trust)
-        return self._connections[who]
+    def connection(self, who: str, authority: str = "") -> AsyncConnection:
+        """Return a participant's connection to an authority's gateway, by default its own."""
+        authority = authority or self.side_of(who)
+        if (who, authority) not in self._connections:
+            url, trust = self.running.url(authority), trust_file(self.running.network, authority)
+            self._connections[who, authority] = connect_async(url, participant=who, key=self.keys[who], trust=trust)
+        return self._connections[who, authority]
 
     def client(self, who: str) -> AsyncClient:
         return self.connection(who).client

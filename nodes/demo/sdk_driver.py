@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity._nodes.demo.driver import Driver
+from comity._nodes.demo.driver import Driver, Load
 from comity._nodes.demo.participants import Participants, eventually
 from comity._nodes.demo.pictures import picture
 
@@ -40,12 +40,8 @@ class SdkDriver(Driver):
             await eventually(f"a connector's step for {self.mrn}", self._record, lambda found: found["state"] != state)
         return self.has_connectors
 
-    def _containers(self) -> list[str]:
-        return []
+    def _load(self) -> Load:
+        return Load((), [{"id": self.seal_number, "class": "H"}], (), self.mass_g + self.tare_g, self.tare_g)
 
-    def _new_seals(self) -> list[Any]:
-        return [{"id": self.seal_number, "class": "H"}]
-
-    async def _weighing(self) -> dict[str, Any]:
-        # An attested tare counts only if customs have read whose it is.
-        return await super()._weighing() | {"vehicle": (await self._record())["vehicle"]}
+    def _marks(self, record: Mapping[str, Any]) -> Mapping[str, Any]:
+        return {"vehicle": record["vehicle"]}

@@ -12,27 +12,25 @@ import datetime
 import math
 import random
 import re
-import secrets
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import zip_longest
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
-from comity._api.client.http import AsyncClient, ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
-from comity._api.client.sender.commands import send_through_outages
-from comity._ledger.algorithms import PrivateKey
-from comity._ledger.cbor import Value
-from comity._ledger.statement import Statement, sign_statement
+from comity._api.client.http import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
+from comity._contracts.kernel.schema import PayloadError
+from comity._contracts.kernel.trip_references import request_id
 from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.authoring.lots import one_load
 from comity._nodes.demo.authoring.scenario import Authority, Declaration, Post, Route, Scenario, Seal, Truck
-from comity._nodes.demo.authoring.story import MINUTE_S, new_seal, positions_along
+from comity._nodes.demo.authoring.story import new_seal, positions_along
 from comity._nodes.demo.customs_numbers import declaration_number, movement_number, with_check_digit
-from comity._nodes.demo.driver import Driver, TripEnded
-from comity._nodes.demo.pictures import hash_of, picture, upload_photo
+from comity._nodes.demo.driver import STEPS, Driver, Load, TripEnded, lodging_of, plan_of
+from comity._nodes.demo.participants import Participants
+from comity._nodes.demo.pictures import picture
 
 if TYPE_CHECKING:
     from comity._nodes.demo.bridged_trucks import TruckStatePublisher
@@ -102,32 +100,26 @@ def spare_trucks(scenario: Scenario) -> list[Truck]:
 
 
 class TrafficGenerator:
-    """Generates trips until `run` is cancelled. `keys` has every signer's key; `clients` has one client per
-    authority.
-    """
+    """Generates trips until `run` is cancelled."""
 
     FIRST_NUMBER_S: Final = 1_735_689_600
 
     def __init__(
         self,
         scenario: Scenario,
-        keys: Mapping[str, PrivateKey],
-        clients: Mapping[str, AsyncClient],
+        cast: Participants,
         pace: TrafficTiming,
         changed: Callable[[TrafficCounts], None] = lambda _: None,
-        genesis_sha256: bytes | None = None,
     ) -> None:
         self.scenario = scenario
         # With it, trucks report to their fleet's bridge instead of signing.
         self.speaking: TruckStatePublisher | None = None
         self.counts = TrafficCounts()
-        self.genesis_sha256 = genesis_sha256
         self._has_routine = False  # whether connectors take the routine steps
         # Takes a truck through a lane for `offer` or `accept`. Without it, terminals sign these steps directly.
         self.through_lane: Callable[[Trip, str], Awaitable[None]] | None = None
-        self._keys = keys
-        self._clients = clients
-        self._pace = pace
+        self.cast = cast
+        self.pace = pace
         self._changed = changed
         # Start from the seconds since 2025, so that a restarted network never reuses a number.
         self._number = int(time.time()) - self.FIRST_NUMBER_S
@@ -165,8 +157,8 @@ class TrafficGenerator:
         mixed = trucks_in_turn(self.scenario)
         left = await self._left_on_the_road()
         out = {trip.truck.id for trip in left}
-        self._fleet |= out | {truck.id for truck in mixed[: self._pace.trucks]}
-        for truck in mixed[: self._pace.trucks]:
+        self._fleet |= out | {truck.id for truck in mixed[: self.pace.trucks]}
+        for truck in mixed[: self.pace.trucks]:
             if truck.id not in out:
                 self._free.put_nowait(truck)
         async with asyncio.TaskGroup() as trips:
@@ -185,13 +177,13 @@ class TrafficGenerator:
                 carrier = self._carriers.get(self.scenario.participants[truck.id].authority, truck.carrier)
                 trip = Trip(self, truck, self._number, incident, carrier, tare_g=TARE_G)
                 trips.create_task(self._follow(trip, planned=False))
-                await asyncio.sleep(self._pace.step_s * 2)
+                await asyncio.sleep(self.pace.step_s * 2)
 
     async def _left_on_the_road(self) -> list[Trip]:
         """Find the trips that were in progress when the network stopped, each with the number from its UCR."""
         found = []
         for state in UNDER_WAY:
-            client = next(iter(self._clients.values()))
+            client = self.cast.client(self.scenario.authorities[0].officer)
             async for record in client.movements(state=state):
                 truck, ucr = (
                     self.scenario.trucks.get(record["truck"]),
@@ -213,48 +205,34 @@ class TrafficGenerator:
         except TripEnded as ended:
             # A truck can be on one movement at a time. One that is late or sent back waits for a visitor.
             is_free = ended.args[0] not in ("overdue", "sent_back")
-        except ClientError as error:  # report an unexpected error, and continue with the next truck
+        except (ClientError, PayloadError) as error:  # report an unexpected error, and continue with the next truck
             self.counts.trouble = f"{type(error).__name__}: {error}"
         finally:
             self._changed(self.counts)
             if is_free:
                 self._free.put_nowait(trip.truck)
 
-    async def photographed(
-        self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
-    ) -> None:
-        """Submit a statement with a photo, and upload the photo to the gateway."""
-        photo = picture(name, f"{subject} {kind} {self._number}")
-        statement_id = await self.submit(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
-        await upload_photo(self._clients[ground], photo, statement_id)
-
     def now_s(self) -> float:
         return time.time()
 
-    def sign(self, who: str, kind: str, subject: str, payload: Mapping[str, Any]) -> Statement:
-        members: dict[str | int, Value] = dict(payload.items())
-        return sign_statement(
-            self._keys[who],
-            kind=kind,
-            iss=who,
-            sub=subject,
-            iat_s=int(self.now_s()),
-            cti=secrets.token_bytes(16),
-            payload=members,
-            genesis_sha256=self.genesis_sha256,
-        )
+    def photo(self, name: str, subject: str) -> bytes:
+        return picture(name, f"{subject} {self.now_s()}")
 
     async def submit(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
-        """Sign a statement, resend it until it is final, and return its id. Raises RejectedStatement."""
-        statement = self.sign(who, kind, subject, payload)
-        await send_through_outages(self._clients[ground], statement.raw)
-        return statement.id_hex
+        """Sign a statement at an authority's gateway, and return its id once it is final. Raises RejectedStatement."""
+        while True:
+            try:
+                return (await self.cast.connection(who, ground).submit(kind, subject, payload)).statement.id_hex
+            except (Unavailable, Overloaded, Unreachable) as error:  # the SDK then repeats the same statement
+                if error.receipt is not None:
+                    return error.receipt.id
+            await asyncio.sleep(RETRY_S)
 
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
         """Fetch a record from an authority's own gateway."""
         while True:
             with contextlib.suppress(Unavailable, Overloaded, Unreachable):
-                client = self._clients[ground]
+                client = self.cast.client(f"{ground}/officer")
                 readers: dict[str, Any] = {"movements": client.movement, "trips": partial(client.record, "trip")}
                 found = await readers.get(collection, client.declaration)(subject)
                 record: dict[str, Any] = found["record"]
@@ -271,10 +249,6 @@ class TrafficGenerator:
         finally:
             self.counts.waiting -= 1
             self._changed(self.counts)
-
-    @property
-    def pace(self) -> TrafficTiming:
-        return self._pace
 
 
 @dataclass
@@ -318,23 +292,17 @@ class Trip(Driver):
         terminal = self.traffic.scenario.terminal(post.name, instrument).id
         await self.traffic.submit(terminal, post.authority, f"escort.{event}", self.mrn, payload)
 
-    async def camera(self, post: Post, instrument: str, event: str, payload: Mapping[str, Any], name: str) -> None:
-        """Submit a terminal's statement with a photo."""
-        terminal = self.traffic.scenario.terminal(post.name, instrument).id
-        await self.traffic.photographed(name, terminal, post.authority, f"escort.{event}", self.mrn, payload)
-
     async def _sign(self, event: str, payload: Mapping[str, Any], photo: str = "") -> None:
-        post = self.enters if event in ("accept", "arrive", "read", "unload") else self.leaves
+        side, _, role = STEPS.get(event, STEPS["accept"]).signer.rpartition(" ")  # the far scale also signs `read`
+        post = self.enters if side == "partner" else self.leaves
+        payload = {**payload, "photo": self.traffic.photo(photo, self.mrn)} if photo else payload
         yard = self.traffic.scenario.yard(post.name, self.truck.carrier) if event == "load" else None
-        instrument = "gate" if event in ("seal", "reach_border", "arrive") else "weighbridge"
-        if event in ("start", "unload"):
+        if role == "system":
             await self.customs(self.traffic.scenario.authority(post.authority), f"escort.{event}", self.mrn, payload)
         elif yard is not None and yard.place in (await self._record())["route"]:  # a person's plan may name no yard
             await self.traffic.submit(yard.id, post.authority, "escort.load", self.mrn, payload)
-        elif photo:
-            await self.camera(post, instrument, event, payload, photo)
         else:
-            await self.terminal(post, instrument, event, payload)
+            await self.terminal(post, role, event, payload)
 
     # --- the trip
 
@@ -351,6 +319,7 @@ class Trip(Driver):
     def _steps(self) -> dict[str, Callable[[], Awaitable[None]]]:
         return super()._steps() | {
             "started": self._to_the_border,
+            "at_border": self.offer,
             "offered": self._answered,
             "disputed": self._settle,
             "handed_over": self._to_the_destination,
@@ -392,24 +361,14 @@ class Trip(Driver):
         return declaration_number(authority.country, self.number, self._today(), is_import=authority is self.partner)
 
     async def declare(self) -> None:
-        template, home, partner = self.goods, self.home, self.partner
-        goods = [{"hs": each.hs, "description": each.description, "mass_g": each.mass_g} for each in template.goods]
-        content = {
-            "consignor": template.consignor,
-            "consignee": template.consignee,
-            "origin": template.origin,
-            "destination": template.destination,
-            "gross_mass_g": template.gross_mass_g,
-            "goods": goods,
-            "containers": [self.container],
-        }
-        lodging = {"home": home.name, "partner": partner.name, "carrier": self.carrier, "content": content}
-        submit = self.traffic.submit
-        await submit(template.declarant, home.name, "declaration.lodge", self.ucr, lodging)
+        home, partner = self.home, self.partner
+        lodging = lodging_of(replace(self.goods, carrier=self.carrier, containers=(self.container,)), partner.name)
+        # Visitors of every role should see whose goods these are.
+        lodging["in_the_open"] = True
+        await self.traffic.submit(self.goods.declarant, home.name, "declaration.lodge", self.ucr, lodging)
         await self.customs(home, "declaration.register", self.ucr, {})
         await self.customs(home, "declaration.accept", self.ucr, {"number": self.national_number(home)})
-        release = "declaration.release"
-        await self.customs(home, release, self.ucr, {"version": 1})
+        await self.customs(home, "declaration.release", self.ucr, {"version": 1})
         recognition = recognition_of(self.traffic.scenario, 1, "checked")
         recognition["number"] = self.national_number(partner)
         if self.turn == WAITS:
@@ -421,27 +380,18 @@ class Trip(Driver):
         await self.customs(partner, "declaration.recognise", self.ucr, recognition)
 
     def plan_payload(self) -> dict[str, Any]:
-        truck = self.truck
-        places, yard = self._places(), self.traffic.scenario.yard(self.leaves.name, self.truck.carrier)
-        return {
-            "declarations": [self.ucr],
-            "truck": truck.id,
-            "vehicle": truck.vehicle,
-            **({"trailer": truck.trailer, "manned": truck.manned} if truck.trailer else {}),
-            "carrier": self.carrier,
-            "receiver": self._receiver(),
-            "containers": [self.container],
-            "exit_post": places[0],
-            "entry_post": places[-1],
-            "route": [yard.place, *places] if yard else places,
-            "corridor_m": self.route.corridor_m,
-            "limit_to_border_s": self.route.border_leg_min * MINUTE_S,
-            "limit_to_destination_s": self.route.arrival_leg_min * MINUTE_S,
-        }
+        scenario = self.traffic.scenario
+        bends = [
+            f"{self.home.country}/ROAD-{number}@{point.latitude_udeg},{point.longitude_udeg}"
+            for number, point in enumerate(self.route.points[1:-1], 1)
+        ]
+        receiver = next(each.receiver for each in scenario.crossings if each.route == self.route.name)
+        own = {"declarations": [self.ucr], "containers": [self.container], "carrier": self.carrier}
+        return plan_of(scenario, self.truck, self.route, bends) | own | {"receiver": receiver}
 
     async def plan(self) -> None:
         traffic, plan = self.traffic, self.plan_payload()
-        if traffic._has_routine and self.carrier in traffic._keys:
+        if traffic._has_routine and self.carrier in traffic.cast.keys:
             requested = ("declarations", "truck", "vehicle", "trailer", "manned", "receiver", "containers")
             terms = {name: plan[name] for name in requested if name in plan}
             await traffic.submit(
@@ -455,24 +405,9 @@ class Trip(Driver):
             await self.customs(self.home, "escort.plan", self.mrn, plan)
         traffic.counts.planned += 1
 
-    def _places(self) -> list[str]:
-        """Return the two posts and the bends of the road between them."""
-        bends = [
-            f"{self.home.country}/ROAD-{number}@{point.latitude_udeg},{point.longitude_udeg}"
-            for number, point in enumerate(self.route.points[1:-1], 1)
-        ]
-        return [self.leaves.place, *bends, self.enters.place]
-
-    def _containers(self) -> list[str]:
-        return [self.container]
-
-    def _new_seals(self) -> list[Value]:
-        return [new_seal(self._seal(each, self.container if each == 0 else None)) for each in range(2)]
-
-    def _receiver(self) -> str:
-        scenario = self.traffic.scenario
-        crossings = (each for each in scenario.crossings if each.route == self.route.name)
-        return next(each.receiver for each in crossings)
+    def _load(self) -> Load:
+        seals = [new_seal(self._seal(0, self.container)), new_seal(self._seal(1, None))]
+        return Load([self.container], seals, (), self.mass_g + self.tare_g, self.tare_g)
 
     def _seal(self, place: int, container: str | None) -> Seal:
         return Seal(f"HS{self.number % 10_000_000:07}{place}", "H", container, None)
@@ -511,7 +446,7 @@ class Trip(Driver):
         if self.traffic.through_lane is not None:
             await self.offer()
         elif reported["gate_ms"] is None:
-            await super().reach_border()
+            await self.take_step("reach_border")
 
     async def _report_border_arrival(self, speaking: TruckStatePublisher) -> None:
         """Report the border until the ledger records it; the movement may be stopped meanwhile."""
@@ -526,13 +461,12 @@ class Trip(Driver):
         count = self.traffic.pace.positions
         for point in positions_along(self.route.points, count)[count // 2 :]:
             await self.drive(self.partner, point)
-        await self.arrive()
+        await self.take_step("arrive")
 
     async def break_seal(self) -> None:
-        broken = {"code": "01", "seal": self._seal(1, None).number}
-        await self.traffic.photographed(
-            "seal-broken", self.truck.id, self.home.name, "escort.incident", self.mrn, broken
-        )
+        photo = self.traffic.photo("seal-broken", self.mrn)
+        broken = {"code": "01", "seal": self._seal(1, None).number, "photo": photo}
+        await self.traffic.submit(self.truck.id, self.home.name, "escort.incident", self.mrn, broken)
 
     async def settle_at_lane(self, record: Mapping[str, Any]) -> None:
         """Have simulated officers decide on a truck that stands aside, unless a visitor does."""
@@ -562,7 +496,7 @@ class Trip(Driver):
         if self.traffic.through_lane is not None:
             await self.traffic.through_lane(self, "offer")
         else:
-            await super().offer()
+            await self.take_step("offer")
 
     async def _answered(self) -> None:
         pace = self.traffic.pace
@@ -573,7 +507,7 @@ class Trip(Driver):
         if self.traffic.through_lane is not None:
             await self.traffic.through_lane(self, "accept")
         elif self.turn != DIFFERS:
-            await super().answer()
+            await self.take_step("accept")
         else:
             answer = await self._weighing()
             answer["mass_g"] -= self.mass_g - int(self.mass_g * DISPUTED_MASS_SHARE)
@@ -649,4 +583,4 @@ class Trip(Driver):
             await asyncio.sleep(POLL_S)
 
     def _subject(self, collection: str) -> str:
-        return self.mrn if collection == "movements" else self.ucr
+        return {"movements": self.mrn, "trips": request_id(self.carrier, self.ucr)}.get(collection, self.ucr)

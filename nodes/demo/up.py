@@ -15,24 +15,20 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import Any, Final, cast
-from urllib.parse import quote
 
-import httpx
 from rich.console import Console
 
-from comity._api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
-from comity._api.documents.attachments.kinds import ENVELOPE
+from comity._api.client.http import AsyncClient, ClientError, RejectedStatement
+from comity._api.documents.attachments.kinds import ENVELOPE, PHOTO
 from comity._api.protocol.required_versions import refusal_text, versions_in_force
-from comity._api.protocol.tokens import sign_token
-from comity._api.runtime.http_clients import remote_client
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.machine import AGENCY
+from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.kinds import BY_AGENCY
 from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
 from comity._contracts.registry.record import MAX_KEYS
 from comity._ledger.algorithms import PrivateKey
-from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._ledger.paths import exists
 from comity._ledger.tlog.entry import Genesis, parse_entry
@@ -50,7 +46,7 @@ from comity._nodes.demo.history import DAY_S, RecordedTraffic
 from comity._nodes.demo.history_store import store_history
 from comity._nodes.demo.mixed_fleet import attest_fleet, with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
-from comity._nodes.demo.pictures import copy_from, upload_photo
+from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.practice_lot import without_agencies
 from comity._nodes.demo.processes import NodeProcess, is_listening
 from comity._nodes.demo.routine import routine_steps
@@ -151,42 +147,24 @@ async def demonstration(
     (root / "logs").mkdir(exist_ok=True)
     async with AsyncExitStack() as ending:
         unfinished = ending.enter_context(ExitStack())
+        running = RunningNetwork(network, root / "logs", Dashboard(title="comity up"), lambda: None)
+        people = Participants(await ending.enter_async_context(running), keys, root)
+        ending.push_async_callback(people.aclose)
         history = None
         if history_days:
             # Nobody has used it yet, and the next start would take the new network for one that has its whole history.
             unfinished.callback(shutil.rmtree, root / "network")
-            history = await _record_history(scenario, keys, network)
-        board = Dashboard(title="comity up")
-        running = await ending.enter_async_context(RunningNetwork(network, root / "logs", board, lambda: None))
+            history = await _record_history(scenario, people)
         _require_free_ports(running)
         running.processes.start()
         # A gateway is not ready until it has read the history.
         await running.until_ready(running.processes.processes, _HISTORY_TIMEOUT_S if history else READY_TIMEOUT_S)
-        clients, copies = {}, []
-        for authority in network.authorities:
-            officer = f"{authority.name}/officer"
-            signer = TokenSigner(keys[officer], participant=officer, origin=network.origin, authority=authority.name)
-            clients[authority.name] = AsyncClient(running.url(authority.name), signer=signer)
-            ending.push_async_callback(clients[authority.name].close)
-            partner = scenario.partner(authority.name).name
-            both = [
-                ending.enter_context(
-                    Client(
-                        running.url(name),
-                        signer=TokenSigner(keys[officer], participant=officer, origin=network.origin, authority=name),
-                    )
-                )
-                for name in (partner, authority.name)
-            ]
-            copies.append(both)
-        ledger = genesis_sha256_of(network.genesis.read_bytes())
-        traffic = TrafficGenerator(scenario, keys, clients, pace, changed, genesis_sha256=ledger)
-        with Client(running.url(network.authorities[0].name)) as anybody:
-            obstacle = refusal_text(versions_in_force(await asyncio.to_thread(anybody.governance)))
+        clients = {each.name: people.client(f"{each.name}/officer") for each in network.authorities}
+        traffic = TrafficGenerator(scenario, people, pace, changed)
+        obstacle = refusal_text(versions_in_force(await clients[network.authorities[0].name].governance()))
         if history is not None:
             await _until_executed(running, history.size)
-            await _upload_envelopes(history, running, keys)
-            await _upload_photos(history, clients)
+            await _upload_files(history, people)
         elif not obstacle:
             await _enrol(scenario, keys, traffic, is_new=is_new)
             await _start_documents(network, traffic)
@@ -208,13 +186,9 @@ async def demonstration(
             )
             traffic.speaking = fleet.trucks
             bridge_processes = tuple(fleet._processes.processes.values())
-        # In a folder from an earlier release, the gateways do not copy attachments by themselves.
-        copying = any(document_statements(network))
         helpers = [
-            asyncio.create_task(_enrol_visitors(running.url(name), network.origin, name, keys, traffic))
-            for name in clients
+            asyncio.create_task(_enrol_visitors(people.client(f"{name}/registrar"), name, traffic)) for name in clients
         ]
-        helpers += [asyncio.create_task(copy_from(other, own)) for other, own in copies if not copying]
         try:
             yield DemoNetwork(scenario, running, keys, clients, traffic, bridge_processes, obstacle)
         finally:
@@ -243,9 +217,9 @@ def _require_free_ports(running: RunningNetwork) -> None:
             )
 
 
-async def _record_history(scenario: Scenario, keys: dict[str, PrivateKey], network: Network) -> RecordedTraffic:
-    history = RecordedTraffic(scenario, keys, network)
-    await _enrol(scenario, keys, history, is_new=True)
+async def _record_history(scenario: Scenario, people: Participants) -> RecordedTraffic:
+    history, network = RecordedTraffic(scenario, people), people.running.network
+    await _enrol(scenario, people.keys, history, is_new=True)
     await _start_documents(network, history)
     await history.simulate(time.time())
     await store_history(network, history.blocks)
@@ -261,22 +235,11 @@ async def _until_executed(running: RunningNetwork, size: int) -> None:
             await asyncio.sleep(ENROL_EVERY_S)
 
 
-async def _upload_envelopes(history: RecordedTraffic, running: RunningNetwork, keys: dict[str, PrivateKey]) -> None:
+async def _upload_files(history: RecordedTraffic, people: Participants) -> None:
     for ucr, envelope in history.envelopes.items():
-        lot = history.scenario.declarations[ucr]
-        signer = TokenSigner(
-            keys[lot.declarant], participant=lot.declarant, origin=running.network.origin, authority=lot.home
-        )
-        client = AsyncClient(running.url(lot.home), signer=signer)
-        try:
-            await client.put_attachment(ENVELOPE.media_type, envelope)
-        finally:
-            await client.close()
-
-
-async def _upload_photos(history: RecordedTraffic, clients: dict[str, AsyncClient]) -> None:
-    for (authority, _), (photo, statement_id) in history.photos.items():
-        await upload_photo(clients[authority], photo, statement_id)
+        await people.client(history.scenario.declarations[ucr].declarant).put_attachment(ENVELOPE.media_type, envelope)
+    for (authority, photo), statement_id in history.photos.items():
+        await people.client(f"{authority}/officer").put_attachment(PHOTO.media_type, photo, statement_id=statement_id)
 
 
 async def stay_up(options: UpOptions, print_line: Callable[[str], None], stop: asyncio.Event) -> None:
@@ -433,59 +396,32 @@ async def _start_documents(network: Network, traffic: TrafficGenerator) -> None:
                 raise
 
 
-async def _enrol_visitors(
-    url: str, origin: str, authority: str, keys: dict[str, PrivateKey], traffic: TrafficGenerator
-) -> None:
+async def _enrol_visitors(registrar: AsyncClient, authority: str, traffic: TrafficGenerator) -> None:
     """Act as the demo's registrar: approve every enrolment request without review."""
-    registrar = f"{authority}/registrar"
-    async with remote_client(httpx.AsyncClient, url, base_url=url, timeout=5.0) as http:
+    with contextlib.suppress(ClientError):  # a returning visitor is already enrolled
+        async for known in registrar._listed("participants", {}):
+            if VISITOR in known["id"] and known["authority"] == authority:
+                traffic.welcome(authority, known["id"], known["roles"])
+    while True:
+        await asyncio.sleep(ENROL_EVERY_S)
+        with contextlib.suppress(ClientError):
+            for asked in await registrar._enrolment_requests():
+                with contextlib.suppress(ClientError, PayloadError):  # the visitor retries, or sees the reason
+                    await _enrol_visitor(registrar, authority, traffic, asked)
 
-        async def ask(path: str) -> dict[str, Any]:
-            """Fetch a JSON object as the registrar; an empty one if the request fails."""
-            token = sign_token(
-                keys[registrar],
-                issuer=registrar,
-                origin=origin,
-                now_s=int(time.time()),
-                authority=authority,
-                genesis_sha256=traffic.genesis_sha256,
-            )
-            try:
-                reply = await http.get(path, headers={"authorization": f"Bearer {token}"})
-            except httpx.HTTPError:
-                return {}
-            answer: dict[str, Any] = reply.json() if reply.status_code == 200 else {}
-            return answer
 
-        # A returning visitor is already enrolled with this key.
-        path = "/v1/participants"
-        while path:
-            page = await ask(path)
-            for known in page.get("participants", ()):
-                if VISITOR in known["id"] and known["authority"] == authority:
-                    traffic.welcome(authority, known["id"], known["roles"])
-            path = f"/v1/participants?cursor={quote(page['next'])}" if page.get("next") else ""
-        while True:
-            await asyncio.sleep(ENROL_EVERY_S)
-            for asked in (await ask("/v1/enrolments")).get("asked", ()):
-                payload = {
-                    "key": bytes.fromhex(asked["key"]),
-                    "roles": asked["roles"],
-                    "valid_until_ms": int(time.time() * 1000) + VISITOR_KEY_MS,
-                }
-                if AGENCY in asked["roles"]:
-                    kinds = (await ask("/v1/document-kinds")).get("kinds", ())
-                    own = [each["name"] for each in kinds if each["issued_by"] == BY_AGENCY]
-                    payload |= {"document_kinds": own} if own else {}
-                firm = traffic.scenario.participants.get(asked["participant"])
-                joins_firm = firm is not None and set(firm.roles) <= set(_FIRMS)
-                if joins_firm:
-                    del payload["roles"]
-                    payload |= _make_room(await ask(f"/v1/participants/{asked['participant']}"))
-                kind = "registry.rotate" if joins_firm else "registry.enrol"
-                with contextlib.suppress(ClientError):  # the visitor retries, or sees the reason
-                    await traffic.submit(registrar, authority, kind, asked["participant"], payload)
-                    traffic.welcome(authority, asked["participant"], asked["roles"])
+async def _enrol_visitor(
+    registrar: AsyncClient, authority: str, traffic: TrafficGenerator, asked: dict[str, Any]
+) -> None:
+    visitor, until_ms = asked["participant"], int(time.time() * 1000) + VISITOR_KEY_MS
+    kind, payload = "registry.enrol", {"key": bytes.fromhex(asked["key"]), "roles": asked["roles"]}
+    if AGENCY in asked["roles"]:
+        own = [each["name"] for each in (await registrar.document_kinds())["kinds"] if each["issued_by"] == BY_AGENCY]
+        payload |= {"document_kinds": own} if own else {}
+    if (firm := traffic.scenario.participants.get(visitor)) and set(firm.roles) <= set(_FIRMS):
+        kind, payload = "registry.rotate", {"key": payload["key"], **_make_room(await registrar.participant(visitor))}
+    await traffic.submit(f"{authority}/registrar", authority, kind, visitor, payload | {"valid_until_ms": until_ms})
+    traffic.welcome(authority, visitor, asked["roles"])
 
 
 def _make_room(participant: dict[str, Any]) -> dict[str, Any]:

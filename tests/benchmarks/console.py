@@ -98,14 +98,9 @@ class _Collector(TrafficGenerator):
         self.raws: list[bytes] = []
 
     async def submit(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
-        statement = self.sign(who, kind, subject, payload)
+        statement = self.cast.connection(who)._identity.sign(kind, subject, payload)
         self.raws.append(statement.raw)
         return statement.id_hex
-
-    async def photographed(
-        self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
-    ) -> None:
-        await self.submit(who, ground, kind, subject, {**payload, "photo_sha256": bytes(32)})
 
 
 def _point(trip: Trip, number: int) -> Any:
@@ -116,7 +111,7 @@ async def _set_out(corridor: RunningDemo, trips: list[Trip]) -> None:
     """Put trucks on the road: first the first statement of each, in one request, then the second of each, and so on."""
     traffic, stories = corridor.running.traffic, []
     for trip in trips:
-        trip.traffic = collector = _Collector(traffic.scenario, corridor.running.keys, {}, type(traffic.pace)(step_s=0))
+        trip.traffic = collector = _Collector(traffic.scenario, traffic.cast, type(traffic.pace)(step_s=0))
         await corridor.enrol_truck(trip)
         for step in (trip.declare, trip.plan, trip.load, trip.seal, trip.start):
             await step()

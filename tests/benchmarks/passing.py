@@ -29,6 +29,7 @@ from comity._nodes.demo.traffic import TrafficTiming, Trip
 from comity._nodes.demo.up import DemoNetwork, demonstration
 from tests.benchmarks.machine import describe_commit, describe_machine, percentiles
 from tests.support.contracts import corridor as c
+from tests.support.harnesses.demo_network import ScriptedTrip
 from tests.support.ports import free_port
 
 AT_ONCE = 8
@@ -96,7 +97,7 @@ async def set_out(started: DemoNetwork, count: int) -> list[Vehicle]:
     room = asyncio.Semaphore(AT_ONCE)
 
     async def one(number: int) -> Vehicle:
-        trip = Trip(started.traffic, replace(truck, vehicle=f"fleet/LANE-{number:04}"), first + number, 0)
+        trip = ScriptedTrip(started.traffic, replace(truck, vehicle=f"fleet/LANE-{number:04}"), first + number, 0)
         async with room:
             await trip.declare()
             # A truck's computer is on one movement at a time, so these vehicles have none.

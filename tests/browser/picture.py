@@ -19,7 +19,7 @@ from tests.browser import scenes
 from tests.browser.lanes_support import at_the_border, bakhty_lane, drive_in, entered
 from tests.browser.lots_support import crossed_lot, import_number
 from tests.support.browser.console import Computers, browsing, give_reason, go, settled
-from tests.support.harnesses.demo_network import CN, KZ, RunningDemo
+from tests.support.harnesses.demo_network import CN, KZ, RunningDemo, ScriptedTrip
 from tests.support.manual.tutorial import DOCS, steps, terminals
 
 PICTURE = DOCS / "pictures/console.png"
@@ -36,11 +36,11 @@ POINTS = 40
 SCENE = ((0, ""), (4, ""), (9, "seal"), (14, ""), (20, "dispute"), (17, ""), (2, ""), (7, ""), (12, ""))
 
 
-class _TripPastCameras(Trip):
+class _TripPastCameras(ScriptedTrip):
     """A trip whose gates also read its plate and container, as real lanes do."""
 
-    async def _weighing(self) -> dict[str, Any]:
-        return {**await super()._weighing(), "vehicle": self.truck.vehicle, "containers": [self.container]}
+    def _marks(self, record: Any) -> dict[str, Any]:
+        return {"vehicle": self.truck.vehicle, "containers": [self.container]}
 
 
 async def _advance(trip: Trip, reached: int, trouble: str) -> None:
@@ -67,7 +67,9 @@ def lively_border() -> Iterator[tuple[RunningDemo, list[Trip]]]:
         try:
             traffic, trips = corridor.running.traffic, []
             for truck, (reached, trouble) in zip(traffic.scenario.trucks.values(), SCENE, strict=False):
-                trips.append(Trip(traffic, truck, traffic.next_number(), DIFFERS if trouble == "dispute" else 0))
+                trips.append(
+                    ScriptedTrip(traffic, truck, traffic.next_number(), DIFFERS if trouble == "dispute" else 0)
+                )
                 corridor.do(_advance(trips[-1], reached, trouble))
             yield corridor, trips
         finally:

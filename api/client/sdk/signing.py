@@ -163,15 +163,15 @@ class Identity:
                 self._key, self._key_version = private_key(str(self._key_file)), version
         return self._key
 
-    def sign(self, kind: str, subject: str, arguments: Payload) -> Statement:
-        """Return the signed statement, which carries its photo and its idempotency key."""
+    def sign(self, kind: str, subject: str, arguments: Payload, at_s: float | None = None) -> Statement:
+        """Return the signed statement, which carries its photo and its idempotency key. By default it is dated now."""
         subject = canonical_subject(kind, subject)
         statement = sign_statement(
             self.key,
             kind=kind,
             iss=self.participant,
             sub=ledger_subject(kind, subject),
-            iat_s=int(time.time()),
+            iat_s=int(time.time() if at_s is None else at_s),
             cti=seed_of(arguments.get(IDEMPOTENCY_KEY)),
             payload=payload_of(kind, subject, arguments),
             genesis_sha256=self.genesis_sha256,

@@ -1,16 +1,14 @@
 """Sends the statements of a command. Its user waits for the results, so nothing stays queued."""
 
-import asyncio
 from collections.abc import Callable, Sequence
 from itertools import islice
 from typing import Any
 
 from comity._api.client.errors import ProblemError
 from comity._api.client.receipt import Receipt
-from comity._api.client.sender.dispatcher import Dispatcher
 from comity._api.client.sender.queue import Queue
-from comity._api.client.sender.runtime import AsyncRuntime, run_blocking
-from comity._api.client.sender.sender import WAVE_MAX_STATEMENTS, Report, Sender, submit
+from comity._api.client.sender.runtime import run_blocking
+from comity._api.client.sender.sender import WAVE_MAX_STATEMENTS, Sender, submit
 
 
 def send_in_order(
@@ -43,18 +41,3 @@ def send_in_order(
                 queue.refuse(entry, stuck[entry.sub])
         progress(len(results))
     return [results[seq] for seq in order]
-
-
-async def send_through_outages(client: Any, raw: bytes, attempt_s: float = 60.0) -> None:
-    """Send one statement through an asyncio client until it is recorded. Raises its refusal."""
-    queue = Queue(None)
-    queue.add(raw, is_patient=False)
-    reports: asyncio.Queue[Report] = asyncio.Queue()
-    dispatcher = Dispatcher(Sender(queue), AsyncRuntime(), [client], (), reports.put_nowait, attempt_s=attempt_s)
-    dispatcher.start()
-    try:
-        while not (report := await reports.get()).recorded:
-            if report.refused:
-                raise report.refused[0][1]
-    finally:
-        await dispatcher.close()

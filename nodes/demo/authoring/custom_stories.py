@@ -43,7 +43,7 @@ Other records can be scripted in the same way. A declaration takes `steps`, with
 `changes`, `ends` and `steps`. The scenario `border-day` has examples.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from hashlib import sha256
 from typing import Any, Final
 
@@ -66,7 +66,6 @@ from comity._nodes.demo.authoring.scenario import (
 )
 from comity._nodes.demo.authoring.story import (
     ACCEPTED,
-    MINUTE_S,
     Payload,
     ScriptStep,
     Story,
@@ -74,6 +73,7 @@ from comity._nodes.demo.authoring.story import (
     photo,
     positions_along,
 )
+from comity._nodes.demo.driver import STEPS, Load, lodging_of, plan_of
 
 SHORTHANDS: Final = {
     "depart": ("plan", "load", "seal", "start"),
@@ -103,15 +103,11 @@ DEFAULT_SIGNERS: Final = {
     "declaration.attach": "declarant",
     **{f"declaration.{event}": "partner system" for event in IMPORT_EVENTS},
     "declaration": "home system",
-    "escort.load": "weighbridge",
-    "escort.seal": "gate",
+    **{f"escort.{event}": step.signer for event, step in STEPS.items() if event not in ("reach_border", "unload")},
     "escort.position": "truck",
     "escort.reach_border": "truck",
-    "escort.offer": "weighbridge",
-    "escort.accept": "partner weighbridge",
     "escort.accept_with_differences": "partner weighbridge",
     "escort.refuse_handover": "partner officer",
-    "escort.arrive": "partner gate",
     "escort.unload": "partner officer",
     "escort.discrepancy": "partner officer",
     "escort.incident": "truck",
@@ -124,7 +120,6 @@ DEFAULT_SIGNERS: Final = {
     "escort.control": "scanner",
     "escort.seen": "gate",
     "escort.read": "weighbridge",
-    "escort.start": "home system",
     "escort.refuse_start": "home officer",
     "escort": "officer",
     "registry": "home registrar",
@@ -300,10 +295,10 @@ class _CustomStoryBuilder:
 class _DeclarationStoryBuilder(_CustomStoryBuilder):
     """Builds the script steps of a declaration from its custom steps."""
 
-    def __init__(self, scenario: Scenario, declaration: Declaration, lodging: Callable[[Authority], Payload]) -> None:
+    def __init__(self, scenario: Scenario, declaration: Declaration) -> None:
         super().__init__(scenario, scenario.authority(declaration.home), declaration.ucr, "declaration")
         self._declaration = declaration
-        self._lodging = dict(lodging(self.partner))
+        self._lodging = lodging_of(declaration, self.partner.name)
         self._version = 1
         self._numbered = False
 
@@ -361,15 +356,13 @@ def ordinary_recognition(scenario: Scenario, version: int = 1) -> dict[str, Any]
     return recognition
 
 
-def custom_declaration_story(
-    scenario: Scenario, declaration: Declaration, lodging: Callable[[Authority], Payload]
-) -> Story:
-    teller = _DeclarationStoryBuilder(scenario, declaration, lodging)
+def custom_declaration_story(scenario: Scenario, declaration: Declaration) -> Story:
+    teller = _DeclarationStoryBuilder(scenario, declaration)
     teller.tell(declaration.steps)
     return Story(declaration.ucr, tuple(teller.steps), declaration.ends, recognition=declaration.recognition)
 
 
-def containers_tare_g(scenario: Scenario, crossing: Crossing) -> int:
+def _containers_tare_g(scenario: Scenario, crossing: Crossing) -> int:
     """Return what the load weighs beyond its declarations, or 0 if that is too much for its containers."""
     goods_g = crossing.share_g or sum(scenario.declarations[ucr].gross_mass_g for ucr in crossing.declarations)
     tare_g = crossing.mass_g - goods_g
@@ -379,14 +372,15 @@ def containers_tare_g(scenario: Scenario, crossing: Crossing) -> int:
 class _CrossingStoryBuilder(_CustomStoryBuilder):
     """Builds the script steps of a crossing from its custom steps."""
 
-    def __init__(self, scenario: Scenario, crossing: Crossing) -> None:
+    def __init__(self, scenario: Scenario, crossing: Crossing, tare_g: int) -> None:
         departs, arrives = scenario.departure(crossing), scenario.destination(crossing)
         super().__init__(scenario, scenario.authority(departs.authority), crossing.mrn, "escort")
         self._crossing = crossing
         self._posts = {self.home.name: departs, self.partner.name: arrives}
         self._truck = crossing.truck
         self._seals: dict[str, str] = {}  # seal number -> last reading
-        self._mass_g = crossing.mass_g
+        self._tare_g = tare_g
+        self._mass_g = crossing.mass_g + tare_g
         self._over = self._vehicle_changed = False
         self._decisions: dict[str, str] = {}
         self._here = scenario.routes[crossing.route].points[0]
@@ -443,8 +437,18 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         actor, authority = super().actor(by)
         return actor, self.ground() if actor in self.scenario.trucks else authority
 
-    def _readings(self) -> list[Any]:
-        return [{"id": number, "state": "intact"} for number in self._seals]
+    def _load(self, *, is_weighed: bool) -> Load:
+        crossing = self._crossing
+        # An attested tare counts only if customs have read whose it is.
+        marks = {"vehicle": self.scenario.trucks[crossing.truck].vehicle, "containers": list(crossing.containers)}
+        return Load(
+            crossing.containers,
+            [new_seal(seal) for seal in crossing.seals],
+            [*self._seals],
+            self._mass_g if is_weighed else None,
+            self._tare_g + _containers_tare_g(self.scenario, crossing),
+            marks if self._tare_g else {},
+        )
 
     def usual(self, kind: str, subject: str, given: Payload) -> dict[str, Any]:
         crossing, event = self._crossing, kind.partition(".")[2]
@@ -453,64 +457,24 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
             return {} if event in ("clear", "free_trucks") else recognition_of(self.scenario, 1, reason["reason"])
         if kind.startswith(("phytosanitary.", "document.")):
             return reason if event in ("refuse", "suspend", "withdraw") else {}
-        weighed = {} if "not_weighed" in given or not crossing.declarations else {"mass_g": self._mass_g}
-        read: dict[str, Any] = {"seals": self._readings(), **weighed}
         if event == "plan":
-            return self._plan()
+            empty = {} if crossing.declarations else {"empty": True, "partner": self.partner.name}
+            goods = {"declarations": list(crossing.declarations), "containers": list(crossing.containers)}
+            plan = plan_of(self.scenario, self.scenario.trucks[crossing.truck], self.scenario.routes[crossing.route])
+            return {**empty, **goods, **plan, "receiver": crossing.receiver}
+        pictured = {"photo_sha256": photo(subject, event)} if event in ("seal", "offer") else {}
         if event == "seal" and "unsealed" in given:
-            return {"photo_sha256": photo(subject, "seal")}
+            return pictured
+        report = self._load(is_weighed="not_weighed" not in given and bool(crossing.declarations)).report(event)
         payloads: dict[str, dict[str, Any]] = {
-            "load": {"containers": list(crossing.containers), **weighed, **(self._tare() if weighed else {})},
-            "seal": {"seals": [new_seal(seal) for seal in crossing.seals], "photo_sha256": photo(subject, "seal")},
-            "offer": {**read, "photo_sha256": photo(subject, "offer")},
-            "accept": read,
-            "accept_with_differences": read,
-            "unload": {"as_declared": True, "seals": self._readings()},
             "discrepancy": {"findings": ["Not as declared"]},
-            "position": {},
             "incident": {"code": "04"},
-            "resume": {},
-            "start": {},
-            "arrive": {},
-            "reach_border": {},
-            "forward": {"seals": self._readings()},
-            "release_loaded": {"seals": self._readings()},
-            "take_back": {"seals": self._readings()},
             "control": {"control": "scan"} if "not_done" in given else {"control": "scan", "result": "satisfactory"},
-            "seen": {},
-            "read": read,
             "answer": {"findings": [1], "verdict": "confirmed", **reason},
             "rule": {"result": "handed_over", "happened_ms": 0, **reason},
-            "consent": {},
             "note": {"kind": "remark"},
         }
-        return payloads.get(event, reason)
-
-    def _tare(self) -> dict[str, int]:
-        tare_g = containers_tare_g(self.scenario, self._crossing)
-        return {"tare_g": tare_g} if tare_g else {}
-
-    def _plan(self) -> dict[str, Any]:
-        crossing, truck = self._crossing, self.scenario.trucks[self._crossing.truck]
-        route = self.scenario.routes[crossing.route]
-        departs, arrives = self._posts[self.home.name], self._posts[self.partner.name]
-        yard = self.scenario.yard(departs.name, self.scenario.trucks[self._crossing.truck].carrier)
-        empty = {} if crossing.declarations else {"empty": True, "partner": self.partner.name}
-        return {
-            **empty,
-            "declarations": list(crossing.declarations),
-            "truck": truck.id,
-            "vehicle": truck.vehicle,
-            "carrier": truck.carrier,
-            "receiver": crossing.receiver,
-            "containers": list(crossing.containers),
-            "exit_post": departs.place,
-            "entry_post": arrives.place,
-            "route": [*([yard.place] if yard else []), departs.place, arrives.place],
-            "corridor_m": route.corridor_m,
-            "limit_to_border_s": route.border_leg_min * MINUTE_S,
-            "limit_to_destination_s": route.arrival_leg_min * MINUTE_S,
-        }
+        return payloads.get(event, reason) if report is None else report | pictured
 
     def took(self, kind: str, payload: Payload, authority: Authority) -> None:
         """Update the state from which later default payloads are derived."""
@@ -551,8 +515,9 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         self._over = (self._over or event == "accept" or agreed) and event != "take_back"
 
 
-def custom_crossing_story(scenario: Scenario, crossing: Crossing) -> Story:
-    teller = _CrossingStoryBuilder(scenario, crossing)
+def custom_crossing_story(scenario: Scenario, crossing: Crossing, tare_g: int = 0) -> Story:
+    """`tare_g` is the truck's attested tare, which the scales add to the crossing's mass."""
+    teller = _CrossingStoryBuilder(scenario, crossing, tare_g)
     teller.tell(crossing.steps)
     home, partner = teller.home.name, teller.partner.name
     custody = partner if crossing.custody == "partner" else home

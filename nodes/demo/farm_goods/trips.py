@@ -105,7 +105,7 @@ def _waiver_counts(dwell_times: dict[str, Any]) -> list[int]:
 async def waive_a_scan(corridor: Corridor) -> None:
     drivers = [corridor.drivers[truck] for truck in WHEAT_TRUCKS]
     with corridor.run.steps.step("waiver", "China relies on Kazakhstan's scan, and waives its own") as step:
-        await asyncio.gather(*(driver.reach_border() for driver in drivers))
+        await asyncio.gather(*(driver.take_step("reach_border") for driver in drivers))
         scanned = WHEAT_TRUCKS[0]
         scan = await _scan(corridor, scanned)
         digest = (await corridor.document(scan))["attachments"][0]

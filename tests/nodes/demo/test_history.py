@@ -25,14 +25,16 @@ from comity._nodes.demo import clerks as _clerks
 from comity._nodes.demo import history
 from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.processes import comity_command
-from comity._nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
+from comity._nodes.demo.traffic import DIFFERS, TrafficTiming
 from comity._nodes.demo.up import demonstration
+from tests.support.harnesses.demo_network import ScriptedTrip
 from tests.support.harnesses.validator_processes import required_binding
 from tests.support.waiting import PATIENCE_S, until
 
 pytestmark = [pytest.mark.processes, pytest.mark.asyncio(loop_scope="module")]
 KZ, DAY_MS = "kz-kgd", 86_400_000
 OFFICER, CARRIER, DECLARANT = f"{KZ}/officer", "kz/zhetysu-trans", "kz/abai-agro"
+OPEN = {"in_the_open": True}
 TLS = httpx.create_ssl_context()  # a new one for each request would cost more than the request
 
 
@@ -163,7 +165,9 @@ async def test_a_download_has_the_pdfs_and_an_index_if_asked(border):
 
 async def test_trouble_comes_first_and_only_a_truck_that_may_pass_gets_a_code(border):
     trucks = border.scenario.trucks
-    sound, broken = (Trip(border.traffic, trucks[f"kz/truck/t-00{each}"], 7_000_000 + each, 0) for each in (1, 2))
+    sound, broken = (
+        ScriptedTrip(border.traffic, trucks[f"kz/truck/t-00{each}"], 7_000_000 + each, 0) for each in (1, 2)
+    )
     for trip in (sound, broken):
         for step in (trip.declare, trip.plan, trip.load, trip.seal, trip.start):
             await step()
@@ -237,7 +241,7 @@ async def test_the_mirror_tells_undecided_goods_from_refused_ones(border):
     say = border.traffic.submit
     for number, mass_g in ((1, 2_000), (2, 5_000)):
         ucr, goods = f"HONEY-{number}", [{"hs": "040900", "description": "honey", "mass_g": mass_g}]
-        await say(DECLARANT, KZ, "declaration.lodge", ucr, declaration(goods))
+        await say(DECLARANT, KZ, "declaration.lodge", ucr, declaration(goods) | OPEN)
         await say(OFFICER, KZ, "declaration.register", ucr, {})
         await say(OFFICER, KZ, "declaration.accept", ucr, {"number": f"51804/010126/000000{number}"})
     refusal = recognition_of(border.scenario, 1, "no certificate")
@@ -294,7 +298,7 @@ async def test_the_demos_customs_release_a_visitors_goods_and_drive_the_requeste
         record = await traffic.record(KZ, "declarations", "VISITOR-1")
         return record["status"] == "released" and record["recognition"]["in_force"]
 
-    await traffic.submit(DECLARANT, KZ, "declaration.lodge", "VISITOR-1", payload)
+    await traffic.submit(DECLARANT, KZ, "declaration.lodge", "VISITOR-1", payload | OPEN)
     clerks = asyncio.create_task(_clerks.Clerks(traffic, border.clients).run())
     try:
         await until(is_recognised)

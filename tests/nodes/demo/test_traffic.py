@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from comity._api.client.http import AsyncClient
+from comity._contracts.kernel.trip_references import request_id
 from comity._nodes.demo import traffic as module
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
@@ -22,7 +22,7 @@ class _Told(TrafficGenerator):
     """Keeps who decided a dispute and which trucks set out, in the place of a network."""
 
     def __init__(self) -> None:
-        super().__init__(load_scenario(shipped_scenario()), {}, {}, TrafficTiming(step_s=0.001, patience_s=0.02))
+        super().__init__(load_scenario(shipped_scenario()), None, TrafficTiming(step_s=0.001, patience_s=0.02))
         self.proposed: list[dict[str, Any]] = []
         self.first: list[str] = []
         self.left: list[Trip] = []
@@ -95,7 +95,7 @@ async def test_a_movement_planned_by_a_visitor_does_not_prevent_a_restart() -> N
             for mrn, ucr in planned.items() if state == "planned" else ():
                 yield {"mrn": mrn, "truck": truck, "declarations": [{"ucr": ucr}]}
 
-    traffic = TrafficGenerator(scenario, {}, {KZ: cast(AsyncClient, cast(Any, Gateway()))}, TrafficTiming())
+    traffic = TrafficGenerator(scenario, SimpleNamespace(client=lambda _: Gateway()), TrafficTiming())
     assert [trip.mrn for trip in await traffic._left_on_the_road()] == ["26KZ000000000001J9"]
 
 
@@ -109,6 +109,7 @@ def test_the_connector_plans_simulated_trips_with_any_goods_even_without_clerks(
     numbers = [traffic.next_number() for _ in traffic.scenario.declarations]
     ucrs = {Trip(traffic, truck, number, 0).ucr for truck in traffic.scenario.trucks.values() for number in numbers}
     assert [ucr for ucr in ucrs if not is_planned(ucr)] == []
+    assert is_planned(request_id("kz/zhetysu-trans", "KZ26-WHEAT-7"))
     assert not is_planned("TRIP-901")
 
 
@@ -128,7 +129,8 @@ async def test_a_trip_of_an_earlier_year_resumes_under_its_own_numbers():
         if state == "started":
             yield kept
 
-    traffic = TrafficGenerator(scenario, {}, {KZ: SimpleNamespace(movements=movements)}, TrafficTiming())
+    people = SimpleNamespace(client=lambda _: SimpleNamespace(movements=movements))
+    traffic = TrafficGenerator(scenario, people, TrafficTiming())
     traffic.now_s = lambda: START_OF_2039_S
     (trip,) = await traffic._left_on_the_road()
     assert trip.mrn == kept["mrn"]

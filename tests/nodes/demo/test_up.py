@@ -7,7 +7,7 @@ from typing import cast
 
 import pytest
 
-from comity._ledger.algorithms import EDDSA, PrivateKey
+from comity._api.client.http import AsyncClient
 from comity._nodes.demo import up
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
@@ -16,7 +16,7 @@ from comity._nodes.demo.up import _enrol_visitors
 from tests.support.commands import run_command
 from tests.support.waiting import PATIENCE_S
 
-NOBODY = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}"
+NOBODY = b'HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{"participants": [], "asked": [], "next": null}'
 
 
 async def test_the_registrar_bypasses_the_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -35,15 +35,16 @@ async def test_the_registrar_bypasses_the_proxy(monkeypatch: pytest.MonkeyPatch)
 
     server = await asyncio.start_server(answer, "127.0.0.1", 0)
     url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-    keys = {"kz-kgd/registrar": PrivateKey.generate(EDDSA)}
-    traffic = cast(TrafficGenerator, SimpleNamespace(genesis_sha256=None))  # nobody visits
-    enrolling = asyncio.create_task(_enrol_visitors(url, "comity.example/x", "kz-kgd", keys, traffic))
+    traffic = cast(TrafficGenerator, None)  # nobody visits
+    client = AsyncClient(url)
+    enrolling = asyncio.create_task(_enrol_visitors(client, "kz-kgd", traffic))
     try:
         assert await asyncio.wait_for(asked.get(), PATIENCE_S) == "/v1/participants"
         assert await asyncio.wait_for(asked.get(), PATIENCE_S) == "/v1/enrolments"
     finally:
         enrolling.cancel()
         await asyncio.gather(enrolling, return_exceptions=True)
+        await client.close()
         server.close()
 
 

@@ -13,18 +13,34 @@ The tests in `tests/browser` get it as the fixture `corridor`, and real browsers
 
 import asyncio
 import threading
-from collections.abc import Coroutine
+from collections.abc import Coroutine, Mapping
 from concurrent.futures import Future
+from contextlib import suppress
 from dataclasses import replace
+from functools import partialmethod
 from pathlib import Path
 from typing import Any
 
+from comity._api.client.errors import Overloaded, Unavailable, Unreachable
+from comity._api.documents.attachments.kinds import PHOTO
 from comity._ledger.algorithms import PrivateKey
+from comity._nodes.demo.authoring.scenario import Post
 from comity._nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
 from comity._nodes.demo.up import DemoNetwork, demonstration
 from tests.support.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd", "cn-gacc"
+
+
+class ScriptedTrip(Trip):
+    """A trip whose steps a test takes one by one."""
+
+    load = partialmethod(Trip.take_step, "load")
+    seal = partialmethod(Trip.take_step, "seal")
+    start = partialmethod(Trip.take_step, "start")
+
+    async def camera(self, post: Post, instrument: str, event: str, payload: dict[str, Any], name: str) -> None:
+        await self.terminal(post, instrument, event, payload | {"photo": self.traffic.photo(name, self.mrn)})
 
 
 class RunningDemo:
@@ -42,8 +58,24 @@ class RunningDemo:
         pace = TrafficTiming(step_s=0.05, patience_s=3600)
         self._context = demonstration(folder, pace, history_days=history_days, validators=validators)
         self.running: DemoNetwork = self.do(self._context.__aenter__())
+        self.running.traffic.submit = self._submit
         self._waiting: list[Future[None]] = []
         self._number = self.running.traffic._number
+
+    async def _submit(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
+        """Send a statement as it is. The SDK would refuse some of the tests' statements, and read each result back."""
+        connection = self.running.traffic.cast.connection(who, ground)
+        statement = connection._identity.sign(kind, subject, payload)
+        while True:
+            with suppress(Unavailable, Overloaded, Unreachable):
+                await self.running.clients[ground].submit(statement.raw)
+                break
+            await asyncio.sleep(0.2)
+        if "photo" in payload:
+            await self.running.clients[ground].put_attachment(
+                PHOTO.media_type, payload["photo"], statement_id=statement.id_hex
+            )
+        return statement.id_hex
 
     def do[T](self, doing: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(doing, self._loop).result(PATIENCE_S * 3)
@@ -63,7 +95,7 @@ class RunningDemo:
         """A trip of a new truck of one side, which is not enrolled yet. A truck can be on one trip only."""
         serial = self.serial()
         model = next(each for each in self.running.scenario.trucks.values() if each.id.startswith(f"{country}/"))
-        trip = Trip(self.running.traffic, model, self._number, incident)
+        trip = ScriptedTrip(self.running.traffic, model, self._number, incident)
         trip.truck = replace(model, id=f"{country}/truck/t-{serial}", vehicle=f"fleet/BKT-{serial}")
         return trip
 
