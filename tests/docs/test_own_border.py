@@ -21,8 +21,10 @@ done
 """
 
 
-def test_the_program_has_at_most_25_lines():
-    assert len([line for line in (DOCS / "examples/first_truck.py").read_text().splitlines() if line.strip()]) <= 25
+def test_the_readme_shows_the_program_which_has_at_most_25_lines():
+    program = (DOCS / "examples/first_truck.py").read_text()
+    assert f"```python\n{program}```" in (DOCS.parent / "README.md").read_text(encoding="utf-8")
+    assert len([line for line in program.splitlines() if line.strip()]) <= 25
 
 
 @pytest.mark.processes

@@ -86,11 +86,6 @@ def test_the_page_shows_the_whole_crossing_in_30_lines(page, name):
     assert max(map(len, program.splitlines())) <= 120
 
 
-def test_the_readme_has_a_program_of_ten_lines_besides_imports():
-    (program,) = (text for language, text, _ in blocks("../../README.md") if language == "python")
-    assert sum(not line.startswith(("from ", "import ")) for line in program.splitlines()) <= 10
-
-
 def test_the_page_shows_a_trucks_program_in_20_lines():
     (program,) = (text for _, text, _ in blocks("python.md") if "outbox=" in text)
     assert len(program.splitlines()) <= 20
@@ -99,10 +94,6 @@ def test_the_page_shows_a_trucks_program_in_20_lines():
 @pytest.mark.processes
 def test_the_python_page_runs_and_passes_the_type_checker(reader):
     names = reader.follow("python.md", ".py", "python {name}.py")
-    (program,) = (text for language, text, _ in blocks("../../README.md") if language == "python")
-    names.append("readme.py")
-    (reader.folder / "readme.py").write_text(program)
-    assert reader.run("python readme.py") == "yes\n"
     reader.terminals.run("comity export archive -c kz-auditor\n")
     archived = b"".join(each.read_bytes() for each in (reader.folder / "archive").rglob("*") if each.is_file())
     assert b"KZ26-PY-1" in archived

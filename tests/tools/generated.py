@@ -150,6 +150,12 @@ def _access_table() -> dict[str, bytes]:
     return {PAGE: fill((ROOT / PAGE).read_text(encoding="utf-8"), NAME, iter(rendered(table))).encode()}
 
 
+def _readme_program() -> dict[str, bytes]:
+    program = (ROOT / "docs/examples/first_truck.py").read_text(encoding="utf-8")
+    before, opening, rest = (ROOT / "README.md").read_text(encoding="utf-8").partition("```python\n")
+    return {"README.md": f"{before}{opening}{program}{rest[rest.index('```') :]}".encode()}
+
+
 GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _protocol_code,
     _python_statements,
@@ -164,13 +170,14 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _limits,
     _reference_pages,
     _access_table,
+    _readme_program,
 )
 # Folders in which nothing but what is generated may lie: a file that nothing writes any more is told of, and removed.
 GENERATED_FOLDERS = ("docs/schemas", "docs/diagrams")
 
 
-# Pages that people write, and in which a generator only fills a table.
-PARTLY_GENERATED = {"docs/reference/access.md"}
+# Pages that people write, and in which a generator only fills a table or a program.
+PARTLY_GENERATED = {"docs/reference/access.md", "README.md"}
 
 
 def unmarked(names: set[str]) -> list[str]:
