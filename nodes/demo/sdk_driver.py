@@ -4,7 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity._nodes.demo.driver import Driver, Load
+from comity._nodes.demo.authoring.ordinary_steps import Load
+from comity._nodes.demo.driver import Driver
 from comity._nodes.demo.participants import Participants, eventually
 from comity._nodes.demo.pictures import picture
 

@@ -25,10 +25,11 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.kernel.trip_references import request_id
 from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.authoring.lots import one_load
+from comity._nodes.demo.authoring.ordinary_steps import STEPS, Load, lodging_of, plan_of
 from comity._nodes.demo.authoring.scenario import Authority, Declaration, Post, Route, Scenario, Seal, Truck
 from comity._nodes.demo.authoring.story import new_seal, positions_along
 from comity._nodes.demo.customs_numbers import declaration_number, movement_number, with_check_digit
-from comity._nodes.demo.driver import STEPS, Driver, Load, TripEnded, lodging_of, plan_of
+from comity._nodes.demo.driver import Driver, TripEnded
 from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.pictures import picture
 

@@ -53,6 +53,7 @@ from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import SCHEMAS
 from comity._ledger.algorithms import EDDSA, PrivateKey
+from comity._nodes.demo.authoring.ordinary_steps import STEPS, Load, lodging_of, plan_of
 from comity._nodes.demo.authoring.scenario import (
     Authority,
     Crossing,
@@ -73,7 +74,6 @@ from comity._nodes.demo.authoring.story import (
     photo,
     positions_along,
 )
-from comity._nodes.demo.driver import STEPS, Load, lodging_of, plan_of
 
 SHORTHANDS: Final = {
     "depart": ("plan", "load", "seal", "start"),
