@@ -22,10 +22,13 @@ _is_dispensable = re.compile(r"content\.(delivery_terms\.place|documents\[\d+]\.
 _must_be_readable = re.compile(r".*\.(producer\.\w+|(trusted_traders|documents)\[\d+]\.number)").fullmatch
 # A name is often repeated without its legal form. The list is model-written.
 _LEGAL_FORM = re.compile(
-    r"\b(co|ltd|limited|inc|llc|llp|jsc|gmbh|corp|company|too|тоо|ооо|[зоп]?ао|ип|кх|жшс|ақ|осоо)\b"
-    r"|(股份)?有限(责任)?公司",
+    r"(товарищество|общество) с ограниченной ответственностью|акционерное общество|limited liability"
+    r"|жауапкершілігі шектеулі серіктестігі|акционерлік қоғамы|(股份)?有限(责任)?公司"
+    r"|\b(co|ltd|limited|inc|llc|llp|jsc|gmbh|corp|company|partnership|too|тоо|ооо|[зоп]?ао|ип|кх|жшс|ақ|осоо)\b",
     re.IGNORECASE,
 )
+# In Russian and Kazakh, the firm's own name stands in quotation marks, after words such as "branch of".
+_QUOTED = re.compile('[«"“]([^«"“»”]+)[»"”]')
 # Chinese has no spaces, so each of its characters counts as a word. A number may follow letters, as in BIN1704.
 _WORD = re.compile(r"[\u3400-\u9fff]|\d+|[^\W\d_\u3400-\u9fff]+")
 # A shorter name would be found in codes and in ordinary words.
@@ -49,13 +52,16 @@ def repeated_parties(
     names = _party_names(content, sealed)
     sealable = {_path(name): name for name in every_private_field(content)}
     found = Repeats()
-    for path, text in texts_of(payload, "", {*_PARTICIPANTS, *map(_path, sealed)}) if names else ():
+    # A document's reference becomes readable if its file is attached, unless it is kept sealed.
+    hidden = {_path(name) for name in sealed if not name.startswith("documents/")}
+    for path, text in texts_of(payload, "", {*_PARTICIPANTS, *hidden}) if names else ():
         if not (repeated := _names_in(text, names)):
             continue
         shown, party = field_name(path), names[repeated[0]]
         if name := sealable.get(path) or sealable.get(path.rpartition(".")[0]):
             found.to_seal.append(name)
-            found.warnings.append(Message("import.repeat_sealed", field=shown, party=party))
+            if name not in sealed:
+                found.warnings.append(Message("import.repeat_sealed", field=shown, party=party))
         elif _is_dispensable(path):
             found.warnings.append(Message("import.repeat_left_out", field=shown, party=party))
         elif _must_be_readable(path) or all(_may_be_common_word(each, text) for each in repeated):
@@ -91,7 +97,7 @@ def _path(sealed_name: str) -> str:
 
 def _party_names(content: Mapping[str, Any], sealed: Collection[str]) -> dict[str, str]:
     """Return the names and numbers of the sealed parties, by their comparable words."""
-    names = {_words(_LEGAL_FORM.sub(" ", each)): each for each in _party_texts(content, sealed)}
+    names = {_words(part): each for each in _party_texts(content, sealed) for part in (each, *_QUOTED.findall(each))}
     return {words: name for words, name in names.items() if len(words.replace(" ", "")) >= _SHORTEST_NAME}
 
 
@@ -114,6 +120,6 @@ def _party_texts(content: Mapping[str, Any], sealed: Collection[str]) -> Iterato
 
 
 def _words(text: str) -> str:
-    """Return the words of a text in a comparable form, each between spaces, so that only whole words match."""
-    comparable = unicodedata.normalize("NFKC", text).upper().translate(LOOK_ALIKES)
+    """Return the words of a text without legal forms, each between spaces, so that only whole words match."""
+    comparable = _LEGAL_FORM.sub(" ", unicodedata.normalize("NFKC", text)).upper().translate(LOOK_ALIKES)
     return f" {' '.join(_WORD.findall(comparable))} "

@@ -1,8 +1,11 @@
 """A sealed party's name reaches the ledger through no other field."""
 
+from hashlib import sha256
+
 import pytest
 from nacl.public import PrivateKey
 
+from comity._api.documents.attachments.documents import Document
 from comity._api.documents.formats.lodging import differences, seal_prepared
 from comity._api.documents.formats.preparing import AMEND, LODGE, Draft, Source, prepare
 from comity._ledger.cbor import encode
@@ -88,3 +91,26 @@ def test_a_reason_that_names_the_buyer_is_refused_unless_the_sender_publishes_it
 def test_a_common_word_in_a_name_stops_nothing(buyer):
     codes = {"transport_mode": "road", "procedure": {"kind": "export"}}
     assert prepare(draft(codes, buyer, "Grain was weighed again, and the wheat is lighter"), None).problems == ()
+
+
+@pytest.mark.parametrize(
+    ("buyer", "place"),
+    [
+        ("中粮贸易有限公司新疆分公司",) * 2,
+        ("COFCO Trading Co., Ltd. Xinjiang Branch",) * 2,
+        ("Филиал ТОО Агро Экспорт",) * 2,
+        ("Товарищество с ограниченной ответственностью Агро Экспорт", "склад ТОО Агро Экспорт"),
+        ("Семейский филиал ТОО «Агро Экспорт»", "склад Агро Экспорт"),
+    ],
+)
+def test_a_name_is_found_wherever_its_legal_form_stands(buyer, place):
+    assert place.encode() not in published(draft({"delivery_terms": {"code": "DAP", "place": place}}, buyer))
+
+
+def test_attaching_a_file_does_not_publish_a_reference_that_names_the_buyer():
+    file = Document("invoice.pdf", "application/pdf", b"%PDF invoice")
+    reference = {"kind": "380", "number": "17", "name": f"Invoice to {BUYER}", "sha256": sha256(file.data).digest()}
+
+    lodgement = seal_prepared(prepare(draft({"documents": [reference]}), None), KEYS, documents=[file])
+
+    assert BUYER.encode() not in encode(lodgement.payload)
