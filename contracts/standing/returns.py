@@ -117,7 +117,7 @@ def _may_have_left_part(trip: Movement, ucr: str, trips: WorkingSet) -> bool:
     """Return whether a truck may have left goods of an export at home, even if it has made them up since."""
     timeline, loaded_ms = timeline_of(trip), loading_ms(trip)
     abroad_ms = (each.recorded_ms for each in timeline.custody if each.authority == trip.plan.destination)
-    crossed_ms = next(abroad_ms, _NEVER_MS)
+    crossed_ms = _NEVER_MS if timeline.rulings else next(abroad_ms, _NEVER_MS)  # a ruling can put a truck back
     at_home = (each for each in timeline.amendments if loaded_ms <= each.happened_ms and each.recorded_ms <= crossed_ms)
     has_only_own_removals = all(each.ucr == ucr for each in timeline.supplement.removed)
     has_dropped_entries = len(timeline.amendments) >= MAX_DECISIONS_KEPT
@@ -160,12 +160,19 @@ def _may_take_off(amendment: Amendment, ucr: str, has_only_own_removals: bool) -
         return True
     removed_before_g, removed_now_g = changes.get("removed_g", (0, 0))
     named_g = removed_now_g - removed_before_g if has_only_own_removals else 0  # `_is_short` judges where they went
+    old_manifest, new_manifest = changes.get("manifest", (None, None))
+    if old_manifest and _manifest_mass_g(old_manifest) - _manifest_mass_g(new_manifest) > named_g:
+        return True
     if "shares" in changes:
         old_g, new_g = (sum(mass_g for each, mass_g in shares if each == ucr) for shares in changes["shares"])
         return bool(old_g - new_g > named_g)
     old_ucrs, new_ucrs = changes.get("declarations", ((), ()))
     old_g, new_g = changes.get("goods_g", (0, 0))
     return (ucr in old_ucrs and ucr not in new_ucrs) or (old_g or 0) - (new_g or 0) > named_g
+
+
+def _manifest_mass_g(manifest: tuple[bytes, int, int] | None) -> int:
+    return manifest[2] if manifest else 0
 
 
 def _may_show_loss(finding: Finding) -> bool:

@@ -87,9 +87,36 @@ def made_up_after_a_sample(post, ucr):
     return go_home
 
 
+def manifest(lines, tonnes):
+    return {"manifest": {"sha256": bytes([lines]) * 32, "lines": lines, "mass_g": tonnes * T}}
+
+
+def with_a_lighter_manifest(post, ucr):
+    mrn = post.trip(ucr, "at_border", **manifest(10, 30))
+    post.do("amend", KZ, mrn, BREAKDOWN | manifest(6, 18))
+    return lambda: post.do("end", KZ, mrn, {"result": "returned", **HEALTH})
+
+
+def made_up_after_a_ruling(post, ucr):
+    mrn = post.trip(ucr, "handed_over")
+    post.rule(mrn, "departing")
+    post.do("amend", KZ, mrn, BREAKDOWN | {"mass_g": 33 * T})
+
+    def cross_and_be_refused():
+        post.do("amend", KZ, mrn, BREAKDOWN | {"mass_g": 45 * T})
+        post.say("reach_border", GATE, mrn)
+        post.cross(mrn, 45)
+        post.say("discharge", CN, mrn)
+        refuse(post, ucr, mrn)
+
+    return cross_and_be_refused
+
+
 @pytest.mark.parametrize(
     "mishap",
     [
+        with_a_lighter_manifest,
+        made_up_after_a_ruling,
         broken_down,
         cancelled_with_sample,
         partly_unloaded,
