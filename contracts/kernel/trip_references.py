@@ -7,7 +7,7 @@ puts the carrier's prefix before it, as in `CN55BGY--1001`. So every carrier can
 request with another carrier's prefix.
 
 Commands, SDKs and the console add the prefix, and show the reference. Customs need the id only if several carriers'
-requests fit a reference, and the error then lists the ids.
+requests fit a reference, and the error then lists the ids. A request whose id has no prefix is found first.
 
 A program that signs without an SDK can compute the prefix. It is the first seven characters of the Base32 form of the
 SHA-256 of `comity.trip.v1 ` and the carrier's id, followed by `--`. An id without a prefix is shared by all carriers,

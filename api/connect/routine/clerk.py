@@ -241,7 +241,8 @@ class RoutineClerk:
     def _freeing_of(self, export: Declaration) -> Intent | None:
         if export.partner != self._session.me.authority or not self._may_take(export):
             return None
-        lot = LotJudge(export, self._trips.trips_of(export.ucr), WorkingSet(self._store), int(time.time() * 1000))
+        mrns, now_ms = self._trips.trips_of(export.ucr), int(time.time() * 1000)
+        lot = LotJudge(export, mrns, WorkingSet(self._store), now_ms, self._trips.reason_of)
         if self._judged_lots.get(export.ucr) == lot.progress():
             return None
         payload = lot.freeing()

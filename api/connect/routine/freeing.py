@@ -17,15 +17,15 @@ longer lists has not. Otherwise it frees the trucks up to the last one that no o
 freeing went further. All other trucks stay in the officers' queue. [The audit](docs/reference/audit.md) lists each
 freeing with its signer.
 
-A return brings new bad news if it has a reason in words, or a grave one that the decision did not have. So does any
-finding, sample, incident or amendment after the decision. A refused import counts as a decision for `health`.
+A return brings new bad news if its reason is only in words, or is an inspection or a grave one that the decision did
+not have. So does any finding, sample, incident or amendment after the decision.
 
 A load whose seals were exchanged never counts as whole, and one without seals only if the objection's reason was
 `document_missing`, `quota` or `trader_request`. The connector leaves an export's documents to officers if one of them
 was ever stopped or had findings, or if the export was amended.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
@@ -48,20 +48,24 @@ from comity._contracts.verdict.table import ORDINARY, TOPICS
 
 _KIND_OF_DECISION = {"handover_refused": objections.TURNED_AWAY, "sent_back": objections.SENT_HOME}
 _ORDINARY_REASONS = {code for code, grade in TOPICS["reason"].values.items() if grade is ORDINARY}
-# `other` stands for a reason in words, which may say anything.
-_HARMLESS_REASONS = (_ORDINARY_REASONS - {"other"}) | {"document_missing"}
+# `other` and `inspection` leave the news to a reason in words, which may say anything.
+_HARMLESS_REASONS = (_ORDINARY_REASONS - {"other", "inspection"}) | {"document_missing"}
 _ENDED = "Routine step: every objection has ended, or was answered for the same truck."
 _CLEAR = "Routine step: these trucks cannot have the goods, or were freed of them before."
 
 
 @dataclass(frozen=True)
 class LotJudge:
-    """Judges one export. `mrns` has every trip that it was ever on."""
+    """Judges one export. `mrns` has every trip that it was ever on.
+
+    `reason_of` returns the reason code of the statement that cancelled an import, which no record keeps.
+    """
 
     export: Declaration
     mrns: Sequence[str]
     working: WorkingSet
     now_ms: int
+    reason_of: Callable[[bytes], str]
 
     @cached_property
     def _objections(self) -> objections.Objections:
@@ -137,9 +141,8 @@ class LotJudge:
         notes = (each for each in timeline.notes if each.result == "findings" or each.status)
         news_ms = [each.recorded_ms for each in notes] + [each.recorded_ms for each in timeline.findings]
         news_ms += [each.time_ms for each in trip.incidents] + [each.recorded_ms for each in timeline.amendments]
-        known_reasons = _HARMLESS_REASONS.union(each.reason_code for each in earlier) - {"", "other"}
-        if refusals:  # the record keeps no reason of a refusal, and this is the usual one
-            known_reasons.add("health")
+        decided = [each.reason_code for each in earlier] + [self.reason_of(each.since_statement) for each in refusals]
+        known_reasons = _HARMLESS_REASONS.union(decided) - {"", "other"}
         is_repeated = objection.reason_code in known_reasons and max(news_ms, default=0) <= decided_ms
         return decision if is_repeated else objection.number
 

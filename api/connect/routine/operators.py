@@ -9,8 +9,8 @@ a trailer or a container only for:
   an adopted entry takes from the other side; or
 - the carrier of its last started trip, unless the entry has named a carrier since then.
 
-A container that one of the request's declarations names needs neither. A truck's computer must not have made its last
-trip for another carrier, unless it comes with the same tractor.
+A container that one of the request's declarations names needs neither. A truck's computer must have made its last trip
+for this carrier or in this tractor, unless both are new.
 
 An officer plans any other request. Its carrier gets the same answer whether or not the equipment has a trip. After that
 trip has started, the equipment counts as that carrier's.
@@ -34,13 +34,15 @@ def check_operator(request: Trip, declarations: Sequence[Declaration], working: 
     declared = {number for each in declarations for number in each.content.containers}
     plates = filter(None, (request.vehicle, terms.get("trailer")))
     for name in (*plates, *(each for each in terms.get("containers", ()) if each not in declared)):
-        operators = _operators(name, request.departure, working, last(name))
-        if request.carrier not in operators:
-            detail = f"it is known as that of {' and '.join(operators)}" if operators else "it has no known carrier"
-            raise NotPlannedError("operator", name, detail=detail)
-    start = last(terms["truck"]) if "truck" in terms else None
-    if start and start.carrier != request.carrier and start != last(request.vehicle):
-        raise NotPlannedError("operator", terms["truck"], detail=f"it is known as that of {start.carrier}")
+        _expect_operator(request, name, _operators(name, request.departure, working, last(name)))
+    if "truck" in terms and (start := last(terms["truck"])) != last(request.vehicle):
+        _expect_operator(request, terms["truck"], [start.carrier] if start else [])
+
+
+def _expect_operator(request: Trip, name: str, operators: Sequence[str]) -> None:
+    if request.carrier not in operators:
+        detail = f"it is known as that of {' and '.join(operators)}" if operators else "it has no known carrier"
+        raise NotPlannedError("operator", name, detail=detail)
 
 
 def _operators(name: str, authority: str, working: WorkingSet, start: LastStart | None) -> list[str]:

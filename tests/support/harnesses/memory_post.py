@@ -169,6 +169,7 @@ class MemoryPost(TripScript, c.BaseLedger):
         super().__init__()
         self.ledger = ledger or docs.border(escort)
         self.signers = []
+        self.cancellations = ()
         self._keys = {}
         if required:
             self.require(**required)
@@ -194,6 +195,8 @@ class MemoryPost(TripScript, c.BaseLedger):
         outcome = self.ledger.send(kind, who, subject, payload, **options)
         if outcome is Outcome.ACCEPTED:
             self.signers.append(who)
+            if kind == "declaration.cancel_import":
+                self.cancellations += (self.last_statement,)
         return outcome
 
     def pass_time(self, seconds):

@@ -11,7 +11,7 @@ def turn_back(post, ucr, reason=HEALTH):
     return mrn
 
 
-def refuse(post, ucr, mrn, serial=1):
+def refuse(post, ucr, mrn, serial=1, reason=HEALTH):
     post.do("declaration.declare_import", CN, ucr, {"number": number(serial)})
     post.do("declaration.assign_import", CN, ucr, {"number": number(serial), "movements": [mrn]})
-    post.do("declaration.cancel_import", CN, ucr, {"number": number(serial), **HEALTH})
+    post.do("declaration.cancel_import", CN, ucr, {"number": number(serial), **reason})

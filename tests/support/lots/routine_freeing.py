@@ -16,7 +16,11 @@ def free_routinely(post, ucr, mrns=None):
     """Sign the routine freeing, and return its payload if there is one."""
     post.now_ms += 1000
     mrns = trips_of(post, ucr) if mrns is None else mrns
-    payload = LotJudge(post.declaration(ucr), mrns, WorkingSet(post.state), post.now_ms).freeing()
+    reasons = {each.id: each.payload.get("reason_code", "") for each in post.cancellations}
+    judge = LotJudge(
+        post.declaration(ucr), mrns, WorkingSet(post.state), post.now_ms, lambda each: reasons.get(each, "")
+    )
+    payload = judge.freeing()
     if payload is not None:
         post.do("declaration.free_trucks", CN_SYSTEM, ucr, payload)
     return payload

@@ -2,10 +2,13 @@
 
 import pytest
 
+from comity._api.connect.followers.events import RecordEvent
+from comity._api.connect.followers.trip_index import TripIndex
 from comity._contracts.declaration.objections import OBJECTIONS_LISTED
-from tests.support.connectors.clerk import post_with_clerk
+from tests.support.connectors.clerk import MemoryMeta, post_with_clerk
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import PLANTS
+from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.memory_post import (
     CN,
     CN_SYSTEM,
@@ -250,7 +253,7 @@ def test_the_officers_answer_is_repeated_for_the_return(post, decision, goes_on,
     if goes_on:
         let_lot_go_on(post, ucr)
 
-    go_home(post, mrn, PAPERS if decision == "refused" else HEALTH)  # a refusal does not keep its reason
+    go_home(post, mrn, HEALTH)
 
     assert next_verdict(post, ucr) == expected
 
@@ -371,3 +374,35 @@ def test_a_refused_truck_that_returns_for_health_brings_no_news(post):
     free_routinely(post, ucr)
 
     assert next_verdict(post, ucr) == "yes"
+
+
+def test_a_truck_whose_import_was_refused_for_its_papers_brings_news_if_it_returns_for_health(post):
+    ucr = post.declare(300)
+    mrn = post.trip(ucr, "at_border")
+    refuse(post, ucr, mrn, reason=PAPERS)
+    let_lot_go_on(post, ucr)
+
+    go_home(post, mrn, HEALTH)
+
+    assert next_verdict(post, ucr) == "not_yet"
+
+
+def test_a_return_after_an_inspection_needs_a_new_answer(post):
+    ucr = post.declare(300)
+    mrn = turned_away(post, ucr, PAPERS)
+    let_lot_go_on(post, ucr)
+
+    go_home(post, mrn, {"reason_code": "inspection", "reason": "Live beetles"})
+
+    assert next_verdict(post, ucr) == "not_yet"
+
+
+def test_a_connector_learns_the_reason_of_a_cancellation_from_the_log():
+    post = ChainedPost()
+    ucr = post.declare(300)
+    refuse(post, ucr, post.trip(ucr, "at_border"))
+    statement, index = post.last_statement, TripIndex(MemoryMeta())
+
+    index.follow([RecordEvent(statement.kind, ucr, statement.id_hex, 1, post.now_ms, statement=statement.raw)])
+
+    assert index.reason_of(post.declaration(ucr).all_imports[0].since_statement) == "health"

@@ -145,6 +145,22 @@ def test_a_rivals_truck_computer_is_not_planned(p):
     assert f"kz/truck/t-001 {NOT_ITS_OWN}" in ask(p, STEPPE, truck="kz/truck/t-001")[1]
 
 
+def test_a_new_computer_is_not_planned_with_a_tractor_that_has_had_another(p):
+    end(p, drive(p, SILK, OTHER_TRACTOR, truck="kz/truck/t-002"))
+
+    assert f"kz/truck/t-001 {NOT_ITS_OWN}" in ask(p, SILK, OTHER_TRACTOR, truck="kz/truck/t-001")[1]
+
+
+def test_a_mistyped_plate_is_its_owners_again_once_it_is_corrected(p):
+    attest(p, TRACTOR, 15_000, carrier=STEPPE)
+    p.wait(60)
+    p.do("amend", KZ, drive(p, SILK), {"vehicle": OTHER_TRACTOR, "reason_code": "data_error"})
+    p.connect()
+
+    assert NOT_ITS_OWN in ask(p, SILK)[1]
+    assert ask(p, STEPPE)[0].state == "planned"
+
+
 def test_the_trips_that_an_earlier_release_has_read_count(p):
     mrn = drive(p, SILK)
     end(p, mrn)
