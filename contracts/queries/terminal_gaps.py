@@ -8,7 +8,7 @@ Validators refuse to enrol or change a terminal unless it meets these rules:
 - **A yard has a place of its own** as its `post`, such as `KZ/ELEVATOR-7@46700000,82700000`. Otherwise it could read
   and load its neighbour's trucks. A border post will not do, because every plan names it.
 - **A place belongs to one firm.** A firm's terminals have the same id up to the last slash, such as
-  `kz/elevator/scale-1` and `kz/elevator/gate`. An id that names no firm, such as `kz/scale-1` or `kz/yard/agro`, shares
+  `kz/agro/scale-1` and `kz/agro/gate`. An id that names no firm, such as `kz/scale-1` or `kz/yard/agro`, shares
   its place with no other. A place is free again once all keys of its terminals are revoked.
 - **A customs lane has an id of its authority.** That begins with the authority's name, as in `kz-kgd/ayagoz/scale-1`.
   At the border, it may instead name a post, as in `kz/bakhty/lane-1`, or be an installation's `kz/lane/NAME`. Otherwise
@@ -37,7 +37,8 @@ from comity._ledger.statement import Statement
 REGISTRY_WITH_STEPS = 5
 # The payload of `registry.require_steps`, which a new network signs before its first terminal.
 STEPS_REQUIRED: dict[str, Any] = {"reason": "Every terminal has its steps."}
-_KINDS_OF_TERMINAL = ("lane", "terminal", "yard", "scale", "weighbridge", "gate", "elevator", "warehouse", "depot")
+_KINDS_OF_YARD = ("yard", "elevator", "warehouse", "depot")
+_KINDS_OF_TERMINAL = ("lane", "terminal", "scale", "weighbridge", "gate", *_KINDS_OF_YARD)
 _ENROL = "registry.enrol"
 # The field of the participant that each event replaces.
 _FIELD_CHANGED = {"registry.change_roles": "roles", "registry.assign_steps": "steps", "registry.assign_post": "post"}
@@ -85,8 +86,10 @@ def owner_in(terminal_id: str) -> list[str]:
 def _is_border_id(terminal_id: str, corridor: Corridor) -> bool:
     names = (name for post in corridor.posts for name in (post.code.rpartition("/")[2], *post.names.values()))
     owner = re.sub(r"-\d+$", "", "".join(owner_in(terminal_id)[:1]))
-    kind = terminal_id.split("/")[1:2]
-    return kind == ["lane"] or (kind != ["yard"] and owner in (name.lower().replace(" ", "-") for name in names))
+    kind = "".join(terminal_id.split("/")[1:2])
+    return kind == "lane" or (
+        kind not in _KINDS_OF_YARD and owner in (name.lower().replace(" ", "-") for name in names)
+    )
 
 
 def gap_of(participant: Participant, corridor: Corridor) -> Gap | None:

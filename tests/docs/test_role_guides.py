@@ -21,7 +21,7 @@ def cheats_are_stopped(reader):
     assert ["stopped by" in each for each in trials] == [False, True], trials
     plan += " --route KZ/ELEVATOR-7@46700000,82700000"
     reader.run(f"MRN=$({plan} --tare 8200kg --json | jq -r .subject)\ncomity movement start $MRN -c kz-officer\n")
-    yard = "--gateway $GATEWAY --as kz/elevator/scale-1 --key yard.key --ledger $TRUST"
+    yard = "--gateway $GATEWAY --as kz/agro/scale-1 --key yard.key --ledger $TRUST"
     refusal = reader.run(f"! comity movement offer $MRN --no-seals --mass 8200kg {yard}\n")
     assert "A yard tells an officer" in refusal
 

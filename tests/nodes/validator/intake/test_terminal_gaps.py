@@ -55,6 +55,13 @@ def test_an_incomplete_terminal_is_refused(fields, advice):
     assert advice in refusal.detail
 
 
+@pytest.mark.parametrize("kind", ["yard", "elevator", "warehouse", "depot"])
+def test_a_yard_that_is_named_after_a_post_gets_no_steps_of_customs(kind):
+    refusal = refusal_of(IndexedPost(), "enrol", enrolment(LANE), f"kz/{kind}/bakhty")
+
+    assert "names its border post" in refusal.detail
+
+
 @pytest.mark.parametrize("fields", [YARD, {"roles": ["truck"]}])
 def test_a_complete_enrolment_is_proposed(fields):
     assert refusal_of(IndexedPost(), "enrol", enrolment(fields)) is None
