@@ -58,8 +58,8 @@ class Tuning:
     block_max_bytes: Annotated[int, Range(64 * 1024, 8 * 1024**2)] = 1024 * 1024
     #: The shortest time between blocks.
     block_interval_ms: Annotated[int, Range(1, 10_000)] = 30
-    #: The time between blocks while the last block is not final and the next is not full. At other times, load
-    #: lengthens `block_interval_ms` to at most half of this.
+    #: The time between blocks while the last block is not final and the next is not full. A long backlog
+    #: lengthens it up to fivefold. At other times, load lengthens `block_interval_ms` to at most half of this.
     block_interval_max_ms: Annotated[int, Range(1, 10_000)] = 120
     #: How many blocks may be proposed but not yet executed. A long link gets more.
     blocks_in_flight: Annotated[int, Range(1, 64)] = 4

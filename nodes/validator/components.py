@@ -206,7 +206,7 @@ class ValidatorComponents(ABC):
             applied=lambda: self.execution.applied,
             due_ms=lambda: 0 if self._ends.awaits_block() else self.execution.next_due_ms,
             on_garbage=self.offences.add,
-            all_final=lambda: self.finality.final_size >= self.chain.size,
+            entries_not_final=lambda: self.chain.size - self.finality.final_size,
             links=self.transport.links,
             round_trip_s=lambda: self.ordering.link.round_trip_s,
             block_room=self.ordering.block_room,

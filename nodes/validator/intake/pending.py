@@ -6,8 +6,8 @@ execution applies it once. The sender gets a response within a limited time: the
 committed now and which authority is missing.
 
 The leader proposes at most one block per `block_interval_ms`, with at most `blocks_in_flight` blocks not yet executed.
-While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. So under load,
-blocks grow instead of queues.
+While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. It is
+longer behind hundreds of entries that are not final. So under load, blocks grow instead of queues.
 
 Over a long link the last block is hardly ever final, so only the rate of statements sets the interval, and a round
 trip's worth of blocks may be in flight. Statements wait here until the link has room (`backlog`), and senders are told
@@ -49,6 +49,9 @@ KEEP_S = 20.0
 FORWARD_MAX_BYTES = 1024 * 1024
 # At one statement per this many ms (300 a second), the interval between blocks reaches its maximum.
 FULL_LOAD_MS_PER_STATEMENT = 3.3
+# About what a validator needs for an entry. A block that is proposed sooner would only queue behind that backlog.
+_WAIT_MS_PER_ENTRY = 1
+_MAX_BACKLOG_FACTOR = 5
 # The leader caches this many rejections, so that a statement forwarded twice is not executed twice.
 REJECTION_CACHE_SIZE = 20_000
 
@@ -124,7 +127,7 @@ class StatementQueue:
         applied: Callable[[], int],
         due_ms: Callable[[], int | None],
         on_garbage: Callable[[str, str], None] = lambda *_: None,
-        all_final: Callable[[], bool] = lambda: True,
+        entries_not_final: Callable[[], int] = int,
         links: Callable[[], Mapping[str, LinkStatus]] = dict,
         round_trip_s: Callable[[], float] = float,
         block_room: Callable[[], int | None] = lambda: None,
@@ -133,7 +136,7 @@ class StatementQueue:
         self._links = links
         self._round_trip_s = round_trip_s
         self._block_room = block_room
-        self._all_final = all_final
+        self._entries_not_final = entries_not_final
         self._name = name
         self._ordering = ordering
         self._tuning = tuning
@@ -444,15 +447,17 @@ class StatementQueue:
         """Return the minimum interval before the next block.
 
         Every block costs each validator some milliseconds for messages, a sync, a state root and signatures. So until
-        the last block is final, the longest interval applies unless the next block is full. Otherwise the interval
+        the last block is final, a long interval applies unless the next block is full. Otherwise the interval
         grows with the rate of statements; the square root is needed because the last block's size depends on the
         interval too.
         """
         tuning = self._tuning
         # Over a long link, a block that is not final says nothing about the load.
-        busy = (self._in_flight or not self._all_final()) and self._round_trip_s() * 1000 < tuning.block_interval_ms
+        not_final = self._entries_not_final()
+        busy = (self._in_flight or not_final > 0) and self._round_trip_s() * 1000 < tuning.block_interval_ms
         if busy and len(self._unproposed) < tuning.block_max_statements:
-            return max(tuning.block_interval_ms, tuning.block_interval_max_ms)
+            backlog_ms = min(not_final * _WAIT_MS_PER_ENTRY, _MAX_BACKLOG_FACTOR * tuning.block_interval_max_ms)
+            return max(tuning.block_interval_ms, tuning.block_interval_max_ms, backlog_ms)
         crowded_ms = math.sqrt(self._last_count * FULL_LOAD_MS_PER_STATEMENT * tuning.block_interval_max_ms)
         return max(tuning.block_interval_ms, min(crowded_ms, tuning.block_interval_max_ms / 2))
 

@@ -65,7 +65,7 @@ class Desk:
         self.due_ms: int | None = None
         self.answers: list[object] = []
         self.garbage: list[str] = []
-        self.all_final = True
+        self.not_final = 0
         self.proposals = StatementQueue(
             "kz-kgd-1",
             self.order,
@@ -77,7 +77,7 @@ class Desk:
             applied=lambda: self.applied,
             due_ms=lambda: self.due_ms,
             on_garbage=lambda peer, _: self.garbage.append(peer),
-            all_final=lambda: self.all_final,
+            entries_not_final=lambda: self.not_final,
         )
 
     def _send(self, to: str, envelope: peer_pb2.Envelope) -> bool:
@@ -340,13 +340,20 @@ async def test_the_next_block_waits_longest_until_the_last_one_is_final(statemen
     await desk.run(0.05)
     assert desk.proposals._interval_ms() == 120
     desk.proposals.block_executed("kz-kgd-1", NOW_MS)
-    desk.all_final = False
+    desk.not_final = 2
     assert desk.proposals._interval_ms() == 120
+
+
+@pytest.mark.parametrize(("not_final", "interval_ms"), [(100, 120), (400, 400), (50_000, 600)])
+async def test_the_next_block_waits_longer_behind_a_backlog(not_final, interval_ms):
+    desk = Desk(tuning=Tuning())
+    desk.not_final = not_final
+    assert desk.proposals._interval_ms() == interval_ms
 
 
 async def test_a_block_that_is_full_does_not_wait_to_get_larger() -> None:
     desk = Desk(tuning=Tuning(block_max_statements=2))
-    desk.all_final = False
+    desk.not_final = 2
     desk.submit(b"0")
     assert desk.proposals._interval_ms() == 120
     desk.submit(b"1")
@@ -355,7 +362,7 @@ async def test_a_block_that_is_full_does_not_wait_to_get_larger() -> None:
 
 async def test_a_maximum_interval_below_the_minimum_does_not_speed_up_blocks() -> None:
     desk = Desk(tuning=Tuning(block_interval_ms=500))
-    desk.all_final = False
+    desk.not_final = 2
     assert desk.proposals._interval_ms() == 500
 
 
