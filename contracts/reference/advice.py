@@ -164,7 +164,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.DECLARATION_UNKNOWN: Advice("There is no declaration with this UCR, or you may not see it.", "Check the UCR."),
     O.DECLARATION_ALREADY_LODGED: Advice(
         "A declaration with this UCR exists already.",
-        "Ask for an amendment of it, or lodge the other goods under their own UCR.",
+        "If it is yours, ask for an amendment. Otherwise import the file without a UCR, and it gets one of its own.",
     ),
     O.DECLARATION_TRANSITION_NOT_ALLOWED: Advice(
         "This is not possible in the current status of the declaration.",
@@ -417,7 +417,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Load as planned, or refuse the start and plan the movement again.",
     ),
     O.SEAL_ALREADY_USED: Advice(
-        "This movement had a seal with this number before.", "Put on a seal with another number."
+        "This movement had a seal with this number before, or another truck has one now.",
+        "Check the number. If it is right, put on another seal, or ask customs to correct the other truck's.",
     ),
     O.SEAL_DEVICE_UNKNOWN: Advice(
         "The device that a seal names is not enrolled as an electronic seal.",

@@ -49,7 +49,9 @@ EXEMPTIONS = (
     Exemption("a terminal without steps", "counts as a customs lane, until its registrar requires steps."),
     Exemption(
         "any firm",
-        "can be the first to use a UCR or a seal number. Whoever comes second is rejected, and uses another.",
+        "can be the first to choose a UCR or a seal number. The second firm is told at once, loses nothing that is "
+        "recorded, and uses another. If both could use it, a copied seal or declaration would pass. "
+        "A [derived UCR](../reference/national-formats.md#the-derived-ucr) cannot be guessed.",
     ),
     Exemption(
         "an agency",
