@@ -198,6 +198,8 @@ class RoundTrips(Day):
             (plate,), own_kg = truck.marks[part], truck.tare_kg - CONTAINER_KG * len(truck.marks["containers"])
             tag = {"tag": _tag(plate)} if "tags" in self.options else {}
             attest(ledger, plate, own_kg / 2, adopted=True, carrier=CARRIERS[truck.home], **tag)
+        for container in truck.marks["containers"]:  # the declaration of a lot does not name them
+            attest(ledger, container, CONTAINER_KG, adopted=True, type="22G1", carrier=CARRIERS[truck.home])
 
     def _go_wrong(self, truck):
         if truck.fraud == "held":
