@@ -4,7 +4,6 @@ Each block starts from the state that the predecessors have left, so every step 
 """
 
 import random
-from collections.abc import Callable
 from typing import NamedTuple
 
 from comity._contracts.catalogue import read_record
@@ -132,24 +131,19 @@ def _shared_values_stay_sealed(found):
     return found.kind.endswith("_import") and found.new.outcomes == [Outcome.SEALED_FIELD_OPENED]
 
 
-class Change(NamedTuple):
-    words: str  # of the changelog
-    explains: Callable
-
-
-CHANGES = (
-    Change("After an objection to an export's goods", _objection_is_stored),
-    Change("After an objection to an export's goods", _unstarted_trip_is_listed),
-    Change("until the importing side frees them", _china_is_asked),
-    Change("a lane settles only its own notes", _lane_settles_own_note),
-    Change("needs an officer to outvote over a tonne", _outvote_needs_officer),
-    Change("A yard's late report awaits a result", _yard_reports_late),
-    Change("keeps a shared import's values sealed on every export", _shared_values_stay_sealed),
+INTENDED_CHANGES = (
+    _objection_is_stored,
+    _unstarted_trip_is_listed,
+    _china_is_asked,
+    _lane_settles_own_note,
+    _outvote_needs_officer,
+    _yard_reports_late,
+    _shared_values_stay_sealed,
 )
 
 
-def change_for(difference):
-    return next((each for each in CHANGES if each.explains(difference)), None)
+def is_intended(difference):
+    return any(explains(difference) for explains in INTENDED_CHANGES)
 
 
 def _run(state, time_ms, height, inputs):

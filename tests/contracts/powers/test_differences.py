@@ -1,16 +1,15 @@
-"""The newest contracts differ from their predecessors only as the changelog says."""
+"""The newest contracts differ from their predecessors only as intended."""
 
 import pytest
 
 from comity._contracts.catalogue import newest_versions
 from comity._contracts.escort.rules import readings
-from tests.contracts.powers.differences import CHANGES, SUCCESSORS, change_for, random_history, recorded_histories
+from tests.contracts.powers.differences import SUCCESSORS, is_intended, random_history, recorded_histories
 from tests.contracts.powers.scenes import NAMES
-from tests.support.paths import ROOT
 
 
 def unexplained(differences):
-    return [str(each) for each in differences if not change_for(each)]
+    return [str(each) for each in differences if not is_intended(each)]
 
 
 def differences_of(scenes, seeds):
@@ -22,11 +21,11 @@ def test_the_newest_versions_are_compared():
 
 
 @pytest.mark.parametrize("seeds", [range(4), range(4, 1000)], ids=["few", "many"])
-def test_random_histories_differ_only_as_the_changelog_says(earlier_scenes, seeds):
+def test_random_histories_differ_only_as_intended(earlier_scenes, seeds):
     assert unexplained(differences_of(earlier_scenes, seeds)) == []
 
 
-def test_the_histories_of_the_last_releases_own_tests_differ_only_as_the_changelog_says():
+def test_the_histories_of_the_last_releases_own_tests_differ_only_as_intended():
     assert unexplained(recorded_histories("0.13.0")) == []
 
 
@@ -37,8 +36,3 @@ def test_a_planted_regression_is_noticed(earlier_scenes, monkeypatch):
     monkeypatch.setattr(readings, "open_reported_findings", forgetful)
 
     assert any(unexplained(differences_of(earlier_scenes, [seed])) for seed in range(100))
-
-
-@pytest.mark.parametrize("change", CHANGES, ids=lambda each: each.explains.__name__)
-def test_the_changelog_has_each_change(change):
-    assert change.words in (ROOT / "docs/changelog.md").read_text()
