@@ -93,3 +93,14 @@ def test_a_carriers_order_number_and_its_yard_follow_the_trip(console, computers
     assert b'"PO-1001"' in downloaded(carrier, ".table-foot button:has-text('CSV')")
     go(carrier, f"#/movement/{mrn}")
     expect(carrier.locator("#journey")).to_contain_text("Carrier's referencePO-1001")
+
+
+def test_a_certificate_has_whole_records_only_on_request(console, computers):
+    page = console.enter(computers, STEPPE, f"movement/{ended_trip(console)[1]}")
+    # This gateway serves no proofs.
+    page.route(re.compile("/certificate"), lambda route: route.fulfill(body=route.request.url))
+    assert b"records=true" not in downloaded(page, "#save-certificate")
+
+    page.check("#with-records")
+
+    assert b"records=true" in downloaded(page, "#save-certificate")

@@ -23,8 +23,8 @@ async function readOpenings(file) {
   }
 }
 
-/** The gateway gets the openings of the two names, and nothing else that a chosen file has. */
-function WithNames({ record, print }) {
+/** The gateway gets the openings of the two names, and nothing else that a chosen file has. It adds no whole records. */
+function WithNames({ record, print, disabled }) {
   const [files, setFiles] = useState(/** @type {File[]} */ ([]));
   async function prepare() {
     const ucrs = [...record.declarations, ...record.parted].map(({ ucr }) => ucr);
@@ -37,7 +37,7 @@ function WithNames({ record, print }) {
     });
   return html`
     <div class="actions verify-hint">
-      <${ActionButton} id="print-with-names" icon="printer" action=${action}>${t("paper.with_names")}<//>
+      <${ActionButton} id="print-with-names" icon="printer" disabled=${disabled} action=${action}>${t("paper.with_names")}<//>
       <${DropZone} id="openings" compact multiple accept=".openings" onFiles=${setFiles}>
         ${files.map(({ name }) => name).join(", ") || t("paper.openings")}
       <//>
@@ -49,14 +49,15 @@ function WithNames({ record, print }) {
 export function Papers(/** @type {{ record: Movement }} */ { record }) {
   const [chosen, setChosen] = useState(/** @type {string | null} */ (null));
   const [annex, setAnnex] = useState("true");
+  const [records, setRecords] = useState(false);
   const { mrn } = record;
   const second = chosen === null || chosen === language.value ? secondLanguage() : chosen;
   const path = `v1/movements/${mrn}/certificate`;
   const print = async (prepare) =>
-    (await openPdf(query(path, { language: language.value, second, annex }), `${mrn}.pdf`, prepare))
+    (await openPdf(query(path, { language: language.value, second, annex, records }), `${mrn}.pdf`, prepare))
       ? null
       : t("file.saved");
-  const save = () => download(path, `${mrn}.crossing`).then(() => t("file.saved"));
+  const save = () => download(query(path, { records }), `${mrn}.crossing`).then(() => t("file.saved"));
   const others = Object.entries(LANGUAGES).filter(([code]) => code !== language.value);
   return html`
     <${Card} id="papers" class="no-print" title=${t("paper.certificate")}>
@@ -73,7 +74,11 @@ export function Papers(/** @type {{ record: Movement }} */ { record }) {
         </select>
         <${ActionButton} id="save-certificate" icon="download" action=${save}>${t("paper.proof_file")}<//>
       </div>
-      ${session.value.caller?.isDeclarant && html`<${WithNames} record=${record} print=${print} />`}
+      <label class="choice small verify-hint">
+        <input type="checkbox" id="with-records" checked=${records} onChange=${() => setRecords(!records)} />
+        <span>${t("paper.with_records")}</span>
+      </label>
+      ${session.value.caller?.isDeclarant && html`<${WithNames} record=${record} print=${print} disabled=${records} />`}
       <p class="small muted verify-hint">${t("paper.verify.about")} <a href="../verify/">${t("nav.verify")}</a></p>
     <//>
   `;

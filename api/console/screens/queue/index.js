@@ -15,6 +15,8 @@
 // - A decision is rejected if the version, amendment or load that the page showed has changed meanwhile. The exception
 //   is an inspection with any result but *conforms*, which is recorded anyway.
 // - A reason that you choose from the list is translated for the other side. A typed remark is not.
+// - What you have typed outlasts the lock: open the form or the dialog again. A reason to lift a hold comes back only
+//   while the truck has the same holds.
 
 import { notificationPermission, playChime } from "../../core/alerts.js";
 import { useData } from "../../core/data.js";

@@ -33,7 +33,8 @@ def test_a_list_is_read_as_people_save_it(text, encoding, subject):
 
 @pytest.mark.parametrize("headings", catalogue()["tares.headings"])
 def test_every_column_of_the_consoles_template_is_read(headings):
-    truck, box = read_tare_list(f"{headings}\nA123BC22;8200;RU;e280;\ncsqu 305438-3;3900;;;45g1\n".encode())
+    truck, box = read_tare_list(f"{headings}\nA123BC22;8200;RU;e280;;kz/ili\ncsqu 305438-3;3900;;;45g1;\n".encode())
+    assert truck.particulars["carrier"] == "kz/ili"
     assert (truck.subject, truck.particulars["tag"]) == ("RU/A123BC22", "E280")
     assert (box.subject, box.particulars["type"]) == ("CSQU3054383", "45G1")
 
