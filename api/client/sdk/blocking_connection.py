@@ -306,7 +306,9 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         result = self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
         # The property `record` would raise an error if the signer may not read it.
         phase = result._record.json.get("phase") if isinstance(result._record, records.Movement) else None
-        if warning := closed_reading_warning(kind, statement.payload, phase):
+        # A connector may close the movement just after the reading, and before the record is fetched.
+        has_moved_on = any(each.state != result.state for each in result.later)
+        if not has_moved_on and (warning := closed_reading_warning(kind, statement.payload, phase)):
             warn(f"{statement.sub}: {warning}")
         if kind == ASSIGN_IMPORT and "frees" not in statement.payload:
             warn_if_trucks_are_freed(statement, trial)

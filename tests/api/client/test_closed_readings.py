@@ -5,12 +5,14 @@ import os
 import shutil
 import warnings
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from comity._api.client.sdk.records import Movement
 from comity._api.client.sdk.results import Result
 from comity._contracts.escort.closed_readings import CLOSED_READING
+from comity._ledger.errors import UsageWarning
 from comity.client import connect
 from tests.support.commands import run_command
 from tests.support.contracts.corridor import MRN
@@ -30,12 +32,22 @@ CALLS = [
 @pytest.mark.parametrize(("phase", "reading", "expected"), CALLS)
 def test_python_warns(phase, reading, expected):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
+        officer._has_compared_authority = True  # there is no gateway to ask
         officer._send = lambda statement, *_, **__: Result(
             statement, 1, b"", None, (), Movement({"phase": phase}), None
         )
         with warnings.catch_warnings(record=True, action="always") as caught:
             officer.movement(MRN).read(**reading)
     assert [str(each.message) for each in caught] == expected
+
+
+def test_python_does_not_warn_if_the_movement_closed_after_the_reading():
+    later, closed = (SimpleNamespace(state="discharged"),), Movement({"phase": "closed"})
+    with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
+        officer._has_compared_authority = True
+        officer._send = lambda statement, *_, **__: Result(statement, 1, b"", "arrived", later, closed, None)
+        with warnings.catch_warnings(action="error", category=UsageWarning):
+            assert officer.movement(MRN).read(mass_g=9_000_000).state == "arrived"
 
 
 def test_typescript_warns(tmp_path):
