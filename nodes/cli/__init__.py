@@ -9,9 +9,9 @@ and LevelDB.
 """
 
 import errno
-import importlib
 import importlib.util
 import os
+import pkgutil
 import sys
 import traceback
 import warnings
@@ -19,7 +19,7 @@ from typing import Any, Final, NoReturn
 
 import click
 
-from comity._nodes.cli.command_table import COMMAND_GROUPS, COMMANDS, FIRST_COMMANDS, LISTS
+from comity._nodes.cli.command_table import COMMAND_GROUPS, COMMANDS, FIRST_COMMANDS, LOADED_ALONE
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.contexts.option import ContextOption, add_context_option
 from comity._nodes.cli.garbage_collection import defer_first_collection, skip_final_collection
@@ -109,6 +109,14 @@ def _completed(command: click.Command, name: str) -> click.Command:
     return command
 
 
+def _load(location: str, contract: str | None = None) -> click.Command:
+    found = pkgutil.resolve_name(f"{__name__}.{location}")
+    command = found if contract is None else found(contract)
+    if not isinstance(command, click.Command):
+        raise TypeError(f"{location} is not a command")
+    return command
+
+
 class _LazyGroup(OrderedGroup):
     """A group whose commands are imported when they are called."""
 
@@ -118,16 +126,11 @@ class _LazyGroup(OrderedGroup):
     def get_command(self, ctx: click.Context, name: str) -> click.Command | None:
         if name not in COMMANDS:
             return None
-        module, _, attribute = f"{__name__}.{COMMANDS[name].location}".partition(":")
-        command = getattr(importlib.import_module(module), attribute)
-        if not isinstance(command, click.Command):
-            raise TypeError(f"{module}.{attribute} is not a command")
-        return _completed(command, name)
+        return _completed(_load(COMMANDS[name].location), name)
 
     def resolve_command(self, ctx: click.Context, args: list[str]) -> Any:
-        if attribute := LISTS.get((args[0], "".join(args[1:2]))):
-            command = getattr(importlib.import_module(f"{__name__}.questions.lists"), attribute)
-            return args[0], _completed(OrderedGroup(args[0], [command]), args[0]), args[1:]
+        if entry := LOADED_ALONE.get((args[0], "".join(args[1:2]))):
+            return args[0], _completed(OrderedGroup(args[0], [_load(*entry)]), args[0]), args[1:]
         return super().resolve_command(ctx, args)
 
     def invoke(self, ctx: click.Context) -> Any:

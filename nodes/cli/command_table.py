@@ -133,12 +133,18 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
 COMMANDS: Final = {name: entry for group in COMMAND_GROUPS.values() for name, entry in group.items()}
 
 # These subcommands are loaded alone, because their groups build the others from every contract's rules.
-LISTS: Final = {
-    ("declaration", "list"): "declarations",
-    ("equipment", "list"): "equipment",
-    ("movement", "holds"): "holds",
-    ("movement", "list"): "movements",
-    ("movement", "requests"): "requests",
-    ("participant", "list"): "participants",
-    ("weather", "list"): "weather",
+# Each has its location, and the contract for which the function there makes it.
+LOADED_ALONE: Final[dict[tuple[str, str], tuple[str, str | None]]] = {
+    ("declaration", "list"): ("questions.lists:declarations", None),
+    ("declaration", "show"): ("questions.records:show_command", "declaration"),
+    ("declaration", "history"): ("questions.history:history_command", "declaration"),
+    ("equipment", "list"): ("questions.lists:equipment", None),
+    ("movement", "certificate"): ("proofs.of_trip:certificate", None),
+    ("movement", "holds"): ("questions.lists:holds", None),
+    ("movement", "list"): ("questions.lists:movements", None),
+    ("movement", "requests"): ("questions.lists:requests", None),
+    ("movement", "show"): ("questions.records:show_command", "escort"),
+    ("movement", "history"): ("questions.history:history_command", "escort"),
+    ("participant", "list"): ("questions.lists:participants", None),
+    ("weather", "list"): ("questions.lists:weather", None),
 }

@@ -46,7 +46,7 @@ erase --requests
 participant list
 equipment list
 governance parameters
-proof 100 --out entry.tlog-proof
+proof 1 --out entry.tlog-proof
 trust update
 upgrade plan -c kz-registrar
 import {examples}/wheat-r055.xml --ucr TIMED-{serial} --out lodged --submit -c kz-declarant

@@ -66,10 +66,9 @@ class TripIndex:
                     mistyped |= _names_in(old) - _names_in(new)
                 else:  # a tractor that takes over on the way may be another firm's
                     changed |= _names_in(new) - _names_in(old)
-        own = set() if started_ms is None else used - changed
         for name in used | mistyped:
             known = self.last_start(name)
-            if name in own and (known is None or known.time_ms < started_ms):
+            if started_ms is not None and name in used - changed and (known is None or known.time_ms < started_ms):
                 self._store.set_meta(_PREFIX + name, json.dumps((started_ms, record.plan.mrn, record.plan.carrier)))
             elif known and known.mrn == record.plan.mrn and (started_ms is None or name not in used):
                 self._store.run("DELETE FROM meta WHERE name = ?", _PREFIX + name)

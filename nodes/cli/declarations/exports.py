@@ -8,13 +8,12 @@ import json
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._api.documents.formats.registry import formats
 from comity._api.runtime.input_files import read_pem, read_policy
 from comity._api.runtime.output_files import write_new
 from comity._contracts.kernel.identifiers import parse_mrn, parse_ucr
@@ -33,7 +32,23 @@ if TYPE_CHECKING:
 
 _path = click.Path(path_type=Path, dir_okay=False)
 _TABLE_FORMATS = ("csv", "xlsx", "parquet")
-_DRAFT_FORMATS = [name for name, each in formats().items() if each.write is not None]
+_OWN_FORMATS = ("archive", "epcis", "wco", *_TABLE_FORMATS)
+
+
+class _FormatChoice(click.Choice[str]):
+    """Loads the national formats only if one may be meant, which takes longer than updating an archive."""
+
+    def __init__(self) -> None:
+        self.case_sensitive = True
+
+    @cached_property
+    def choices(self) -> Sequence[str]:  # type: ignore[override]
+        from comity._api.documents.formats.registry import formats
+
+        return (*_OWN_FORMATS, *(name for name, each in formats().items() if each.write is not None))
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        return str(value) if value in _OWN_FORMATS else super().convert(value, param, ctx)
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +75,7 @@ class _DraftOptions:
 @click.option(
     "--format",
     "document_format",
-    type=click.Choice(["archive", "epcis", "wco", *_TABLE_FORMATS, *_DRAFT_FORMATS]),
+    type=_FormatChoice(),
     default="archive",
     show_default=True,
     help="archive: fetch everything to DIRECTORY. epcis, wco: read the archive in DIRECTORY, offline. "
@@ -153,7 +168,7 @@ def export(
         stop("--from and --to apply only to tables", EXIT_USAGE)
     if out is not None and is_dir(out):
         stop(f"--out: {out} is a folder: expected the name of a file", EXIT_USAGE)
-    if document_format in _DRAFT_FORMATS:
+    if document_format not in _OWN_FORMATS:
         if ucr is None or mrn is not None:
             stop(f"--format {document_format} needs --declaration, and takes no --movement", EXIT_USAGE)
         source = ExportSource(directory, gateway, policy_path, participant_id, key)

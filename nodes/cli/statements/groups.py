@@ -3,6 +3,7 @@
 import click
 
 from comity._nodes.cli.help.group import OrderedGroup
+from comity._nodes.cli.proofs.of_trip import certificate
 from comity._nodes.cli.questions import lists
 from comity._nodes.cli.questions.history import history_command
 from comity._nodes.cli.questions.records import show_command
@@ -95,7 +96,7 @@ _add(declaration, "declaration", lists.declarations, *event_commands("declaratio
 _add(
     movement,
     "escort",
-    *(lists.movements, lists.requests, lists.holds, tasks.certificate, tasks.hold, tasks.seize),
+    *(lists.movements, lists.requests, lists.holds, certificate, tasks.hold, tasks.seize),
     *event_commands("escort", plans.plan, truck_holds.incident, truck_holds.read, truck_holds.resume),
     plans.request,
     event_command("trip.withdraw", "withdraw-request"),

@@ -1,6 +1,5 @@
 """Everyday tasks, each of which asks for a few fields of a statement that can say much more."""
 
-import os
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -9,14 +8,11 @@ from typing import Any
 import click
 
 from comity._api.documents.key_files import read_public_key
-from comity._api.runtime.input_files import read_policy
 from comity._contracts.kernel.identifiers import parse_container, parse_hs, parse_ucr
-from comity._ledger.paths import is_dir
-from comity._nodes.cli.offline import canonical_identifier, policy_option
-from comity._nodes.cli.proofs.contents_options import contents_options
+from comity._nodes.cli.offline import canonical_identifier
 from comity._nodes.cli.questions.records import record_of
 from comity._nodes.cli.record_text import KID_DIGITS, key_state
-from comity._nodes.cli.session import FILE, Session, with_decision, with_session
+from comity._nodes.cli.session import FILE, Session, with_decision
 from comity._nodes.cli.statements.commands import decide, schema_of
 from comity._nodes.cli.statements.options import options_of, payload_of
 from comity._nodes.cli.statements.truck_holds import hold_plate, hold_trip
@@ -94,35 +90,6 @@ def seize(session: Session, truck: str, mass_g: int, declaration: str | None, **
         if given[name] is not None:
             removed[name] = canonical_identifier(parse, given[name], f"--{name}")
     decide(session, kind, mrn, payload | {"removed": [removed]})
-
-
-@click.command()
-@_truck
-@click.option("--out", "place", type=click.Path(), default=".", help="A file or a folder. Default: ./MRN.crossing.")
-@contents_options
-@policy_option
-@with_session
-def certificate(
-    session: Session, truck: str, place: str, without_declarations: bool, with_records: bool, policy_path: Path
-) -> None:
-    """Fetch a crossing certificate, verify it, and say whether the crossing was in order.
-
-    A plate means the vehicle's latest trip that has ended, preferring one that started. No file is overwritten.
-    --out NAME.pdf prints it in English; `comity crossing pdf` has the other languages.
-    """
-    from comity._nodes.cli.archives.lookup import save_certificate
-    from comity._nodes.cli.proofs import crossing
-
-    policy, mrn = read_policy(policy_path), mrn_of(session.client, truck, "certificate")
-    raw = crossing.from_gateway(session.client, policy, mrn, not without_declarations, with_records)
-    out = Path(place)
-    if place.endswith(("/", os.sep)):
-        out.mkdir(parents=True, exist_ok=True)
-    if is_dir(out):
-        out = save_certificate(out, mrn, raw)
-    else:
-        crossing.write_certificate(out, policy, raw)
-    crossing.show_certificate(out, policy, raw, session.as_json)
 
 
 def _kid(session: Session, subject: str, typed: str | None, option: str) -> bytes:

@@ -13,7 +13,7 @@ from click.shell_completion import BashComplete
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.verdict.next_steps import _NEXT
 from comity._nodes.cli import comity, units
-from comity._nodes.cli.command_table import FIRST_COMMANDS, LISTS
+from comity._nodes.cli.command_table import FIRST_COMMANDS, LOADED_ALONE
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.help.suggestions import _TASKS
 from comity._nodes.cli.next_commands import verbs
@@ -58,8 +58,8 @@ def test_the_help_imports_no_command():
     assert not {"comity._ledger", "comity._contracts", "comity._api"} & set(loaded)
 
 
-@pytest.mark.parametrize("words", [("queue",), *LISTS], ids=" ".join)
-def test_the_help_of_a_list_imports_no_contract_and_is_that_of_its_group(words):
+@pytest.mark.parametrize("words", [("queue",), *LOADED_ALONE], ids=" ".join)
+def test_the_help_of_a_question_imports_no_rules_and_is_that_of_its_group(words):
     program = f"from comity._nodes.cli import comity; comity({[*words, '-h']}, standalone_mode=False)"
     script = f"import sys; {program}; print(*sys.modules)"
     printed = subprocess.check_output([sys.executable, "-c", script], text=True).split()
@@ -67,11 +67,18 @@ def test_the_help_of_a_list_imports_no_contract_and_is_that_of_its_group(words):
     for word in words:
         command = command.get_command(click.Context(command), word)
 
-    assert "comity._contracts" not in printed
+    is_list = words[-1] not in ("show", "history", "certificate")
+    assert ("comity._contracts" if is_list else "comity._contracts.escort.rules") not in printed
     assert {each.opts[0] for each in command.params if isinstance(each, click.Option)} <= {
         word.rstrip(",") for word in printed
     }
     assert " ".join(command.help.split()[:6]) in " ".join(printed)
+
+
+def test_exporting_an_archive_imports_no_national_format():
+    program = "from comity._nodes.cli import comity; comity.get_command(None, 'export').make_context('export', ['out'])"
+    loaded = subprocess.check_output([sys.executable, "-c", f"import sys; {program}; print(*sys.modules)"], text=True)
+    assert "comity._api.documents.formats.r055" not in loaded.split()
 
 
 def test_the_blocking_client_imports_no_rules_and_no_event_loop():
