@@ -97,20 +97,26 @@ def _path(sealed_name: str) -> str:
 
 def _party_names(content: Mapping[str, Any], sealed: Collection[str]) -> dict[str, str]:
     """Return the names and numbers of the sealed parties, by their comparable words."""
-    names = {_words(part): each for each in _party_texts(content, sealed) for part in (each, *_QUOTED.findall(each))}
-    return {words: name for words, name in names.items() if len(words.replace(" ", "")) >= _SHORTEST_NAME}
+    names = {words: each for each in _party_texts(content, sealed) for words in (_words(each), *_quoted_names(each))}
+    return {words: name for words, name in names.items() if sum(map(str.isalnum, words)) >= _SHORTEST_NAME}
+
+
+def _quoted_names(text: str) -> list[str]:
+    """Return the words of each quotation. A single word may be a common one, so it keeps its quotation marks."""
+    return [words if len(words.split()) > 1 else f"«{words}»" for words in map(_words, _QUOTED.findall(text))]
 
 
 def _names_in(text: str, names: Iterable[str]) -> list[str]:
-    words = _words(text)
+    words = "".join((_words(text), *(each for each in _quoted_names(text) if each.startswith("«"))))
     return [name for name in names if name in words]
 
 
 def _may_be_common_word(name: str, text: str) -> bool:
     """Return whether a name is one word, which the text uses without a legal form or a capital amid a sentence."""
-    if not name.strip().isalpha() or _LEGAL_FORM.search(text):
+    if len(name.split()) > 1 or name.strip().isdigit() or _LEGAL_FORM.search(text):
         return False
-    return not any(word[0].isupper() and _words(word) == name for word in text.split()[1:])
+    later_words = (word for sentence in re.split(r"[.!?]\s", text) for word in sentence.split()[1:])
+    return not any(word[0].isupper() and _words(word) == name for word in later_words)
 
 
 def _party_texts(content: Mapping[str, Any], sealed: Collection[str]) -> Iterator[str]:
@@ -121,5 +127,5 @@ def _party_texts(content: Mapping[str, Any], sealed: Collection[str]) -> Iterato
 
 def _words(text: str) -> str:
     """Return the words of a text without legal forms, each between spaces, so that only whole words match."""
-    comparable = _LEGAL_FORM.sub(" ", unicodedata.normalize("NFKC", text)).upper().translate(LOOK_ALIKES)
-    return f" {' '.join(_WORD.findall(comparable))} "
+    words = _WORD.findall(_LEGAL_FORM.sub(" ", unicodedata.normalize("NFKC", text)).upper())
+    return f" {' '.join(words)} ".translate(LOOK_ALIKES)  # last, because one letter looks like a digit

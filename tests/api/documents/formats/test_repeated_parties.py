@@ -75,6 +75,7 @@ def test_a_file_equals_its_declaration_with_or_without_the_place():
         (BUYER, f"sold to {BUYER.lower()}"),
         ("Dorbiljin LLP", "sold to Dorbiljin."),
         ("ТОО Астык", "продано тоо астык"),
+        ("ТОО Торговый дом «Бахты»", "продано ТД «Бахты»"),
         ("塔城面粉有限公司", "改售给塔城面粉"),
     ],
 )
@@ -114,3 +115,15 @@ def test_attaching_a_file_does_not_publish_a_reference_that_names_the_buyer():
     lodgement = seal_prepared(prepare(draft({"documents": [reference]}), None), KEYS, documents=[file])
 
     assert BUYER.encode() not in encode(lodgement.payload)
+
+
+@pytest.mark.parametrize(
+    ("buyer", "reason"),
+    [
+        ("ТОО Агрофирма «Пшеница»", "Уточнён товар: Пшеница 3 класса"),
+        ("ТОО Торговый дом «Бахты»", "Перевешено на посту Бахты"),
+        ("ТОО «Зерно»", "Уточнён вес. Зерно перевешено"),
+    ],
+)
+def test_a_common_word_in_quotation_marks_stops_no_reason(buyer, reason):
+    assert prepare(draft({}, buyer, reason), None).problems == ()
