@@ -2,19 +2,19 @@
 
 import json
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from comity._api.connect.followers.events import RecordEvent
 from comity._api.connect.store import Store
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import STARTED, Movement, decode_movement
-from comity._contracts.escort.rules.equipment_history import equipment_of
+from comity._contracts.escort.record import Movement, decode_movement
+from comity._contracts.queries.started_equipment import started_equipment
 from comity._ledger.statement import Statement, parse_statement
 
 _PREFIX = "last_start/"
+_EARLIER = "earlier_start/"  # it counts again if the last one is undone
 _OF_EXPORT = "trip_of/"
 _REASON = "cancellation_reason/"
-_EQUIPMENT_FIELDS = ("vehicle", "trailer", "containers", "truck")
 _KINDS = ("escort.plan", "escort.start", "escort.undo", "escort.amend", "escort.rule")
 
 
@@ -53,26 +53,16 @@ class TripIndex:
 
     def add(self, record: Movement) -> None:
         """Index a movement and its start, and forget a start that was undone or equipment that was mistyped."""
-        timeline = timeline_of(record)
-        for lot in timeline.lots:
-            self._store.set_meta(f"{_OF_EXPORT}{lot.ucr} {record.plan.mrn}", 1)
-        started_ms = next((each.recorded_ms for each in timeline.steps if each.what == STARTED and not each.void), None)
-        used = {*equipment_of(record), record.truck} - {"", None}
-        changed: set[str] = set()
-        mistyped: set[str] = set()
-        for amendment in (each for each in timeline.amendments if each.recorded_ms > (started_ms or 0)):
-            for _, old, new in (change for change in amendment.changes if change[0] in _EQUIPMENT_FIELDS):
-                if amendment.reason_code == "data_error":
-                    mistyped |= _names_in(old) - _names_in(new)
-                else:  # a tractor that takes over on the way may be another firm's
-                    changed |= _names_in(new) - _names_in(old)
-        for name in used | mistyped:
+        mrn, started = record.plan.mrn, started_equipment(record)
+        for lot in timeline_of(record).lots:
+            self._store.set_meta(f"{_OF_EXPORT}{lot.ucr} {mrn}", 1)
+        for name in started.own:
             known = self.last_start(name)
-            if started_ms is not None and name in used - changed and (known is None or known.time_ms < started_ms):
-                self._store.set_meta(_PREFIX + name, json.dumps((started_ms, record.plan.mrn, record.plan.carrier)))
-            elif known and known.mrn == record.plan.mrn and (started_ms is None or name not in used):
+            if known is None or known.time_ms < started.time_ms:
+                if known and known.mrn != mrn:
+                    self._store.set_meta(_EARLIER + name, json.dumps(known))
+                self._store.set_meta(_PREFIX + name, json.dumps((started.time_ms, mrn, record.plan.carrier)))
+        for name in started.unused:
+            if (known := self.last_start(name)) and known.mrn == mrn:
                 self._store.run("DELETE FROM meta WHERE name = ?", _PREFIX + name)
-
-
-def _names_in(value: Any) -> set[str]:
-    return set(value) if isinstance(value, tuple | list) else {value} - {"", None}
+                self._store.run("UPDATE meta SET name = ? WHERE name = ?", _PREFIX + name, _EARLIER + name)

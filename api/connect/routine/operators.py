@@ -10,7 +10,8 @@ a trailer or a container only for:
 - the carrier of its last started trip, unless the entry has named a carrier since then.
 
 A container that one of the request's declarations names needs neither. A truck's computer must have made its last trip
-for this carrier or in this tractor, unless both are new.
+for this carrier or in this tractor, unless both are new. If a request names another firm's new computer by mistake,
+an officer corrects that trip with the reason `data_error`.
 
 An officer plans any other request. Its carrier gets the same answer whether or not the equipment has a trip. After that
 trip has started, the equipment counts as that carrier's.

@@ -151,8 +151,9 @@ def test_a_new_computer_is_not_planned_with_a_tractor_that_has_had_another(p):
     assert f"kz/truck/t-001 {NOT_ITS_OWN}" in ask(p, SILK, OTHER_TRACTOR, truck="kz/truck/t-001")[1]
 
 
-def test_a_mistyped_plate_is_its_owners_again_once_it_is_corrected(p):
-    attest(p, TRACTOR, 15_000, carrier=STEPPE)
+@pytest.mark.parametrize("is_attested", [True, False])
+def test_a_mistyped_plate_is_its_owners_again_once_it_is_corrected(p, is_attested):
+    attest(p, TRACTOR, 15_000, carrier=STEPPE) if is_attested else end(p, drive(p, STEPPE))
     p.wait(60)
     p.do("amend", KZ, drive(p, SILK), {"vehicle": OTHER_TRACTOR, "reason_code": "data_error"})
     p.connect()
