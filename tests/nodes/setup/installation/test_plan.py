@@ -88,6 +88,19 @@ def test_one_setting_keeps_the_envelope_key_away(had_it):
     assert "No changes." in apply()
 
 
+def test_a_later_envelope_key_is_neither_left_on_a_gateway_nor_deleted():
+    apply()
+    later = next(Path("ru-fts/gateways").iterdir()) / "envelope-2027.key"
+    later.write_bytes(EnvelopePrivateKey.generate().to_pem())
+    FILE.write_text(FILE.read_text().replace("country =", "gateways_open_sealed_data = false\ncountry =", 1))
+
+    result = run_command("install", "apply", FILE)
+
+    assert result.exit_code
+    assert "envelope-2027.key may be the last copy of that key" in result.output
+    assert later.exists()
+
+
 def test_an_earlier_installation_gives_out_the_envelope_key_only_when_asked():
     Path("ru-fts", OPENS_BY_DEFAULT).unlink()
     apply()
