@@ -2471,6 +2471,12 @@ export const MAX_BUNDLED_PDFS = 200;
 
 export const MAX_CHOSEN_TRIPS = 300;
 
+export const CUSTOMS_STEPS = [
+  "accept",
+  "control",
+  "offer"
+];
+
 export const EXCESS_NOTE = "version ([0-9]+) declares [0-9]+ g less than has left or is under way";
 
 export const APPROVALS = [

@@ -69,6 +69,7 @@ from comity._contracts.proofs.crossing_history import (
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.legs import Tolerance
 from comity._contracts.proofs.pdf_attachments import MAX_PDF_ATTACHMENTS, MAX_PDF_BYTES
+from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._contracts.standing import rows as standing_rows
 from comity._contracts.standing.documents import APPROVALS
 from comity._contracts.verdict import table, witnesses
@@ -174,6 +175,7 @@ def tables_js() -> str:
         "LIFTING_SHA256": LIFTING_SHA256.hex(),
         "MAX_BUNDLED_PDFS": MAX_BUNDLED_PDFS,
         "MAX_CHOSEN_TRIPS": MAX_CHOSEN_TRIPS,
+        "CUSTOMS_STEPS": sorted(CUSTOMS_STEPS),
         "EXCESS_NOTE": EXCESS_NOTE.pattern,
         "APPROVALS": APPROVALS,
         "STANDING_VERSION": standing_rows.VERSION,

@@ -1,5 +1,6 @@
 // A carrier's request for a trip, and the plan that customs makes of it.
 
+import { CUSTOMS_STEPS } from "../../../verify/tables.js";
 import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
 import { HOUR_MS, mass, ownCountry, zonedDateTime } from "../../core/format.js";
@@ -205,7 +206,7 @@ function termsOf({ load, driver, declarations, containers = [], vehicle, truck, 
 }
 
 const codeOf = (place) => place.split("@")[0];
-const isYard = ({ steps }) => steps?.length && !steps.includes("control");
+const isYard = ({ steps }) => steps?.length && !steps.some((step) => CUSTOMS_STEPS.includes(step));
 
 /** As `with_yards` in Python. A route that was copied from an earlier trip loses that trip's yards. */
 function withYards({ route, exit_post, yards: codes = [] }, terminals) {

@@ -101,8 +101,9 @@ function ReasonForm({ form, label, action, isLasting = false, disabled = false, 
 function HoldForm({ about, place }) {
   const form = useForm({}, `hold.place/${about}`);
   const onSubmit = async (reason) => {
-    await place(reason);
-    await form.discard();
+    const answer = await place(reason);
+    // A lane that has not confirmed the order lacks the reason, so it is offered again.
+    if ((answer?.outcome ?? "done") === "done") await form.discard();
     close();
   };
   return html`<${ReasonForm} form=${form} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${onSubmit} />`;
