@@ -540,7 +540,7 @@ export const WORDS = {
   "sign.step.final": ["Final", "Подтверждено обеими сторонами", "Екі тарап растады", "双方已确认"],
   "sign.step.refused": ["Refused", "Отклонено", "Қабылданбады", "被拒绝"],
   "sign.refused": ["Nothing was recorded.", "Ничего не записано.", "Ештеңе жазылған жоқ.", "未作任何记录。"],
-  "sign.waits": ["Saved on this device. It will be sent when the connection returns.", "Сохранено на этом устройстве, будет отправлено при появлении связи.", "Осы құрылғыда сақталды, байланыс болғанда жіберіледі.", "已保存在本机，恢复连接后自动发送。"],
+  "sign.waits": ["Saved on this device. It is sent again until the gateway answers.", "Сохранено на этом устройстве. Отправка повторяется, пока шлюз не ответит.", "Осы құрылғыда сақталды. Шлюз жауап бергенше қайта жіберіледі.", "已保存在本机，将自动重发，直至网关应答。"],
   "sign.given_up": ["It could not be sent within three days. Open the record and decide again.", "Не удалось отправить за три дня. Посмотрите запись и решите заново.", "Үш күн бойы жіберілмеді. Жазбаны қарап, қайта шешіңіз.", "三天内未能发送。请查看记录后重新决定。"],
   "sign.again": ["Correct it and sign again", "Исправить и подписать снова", "Түзетіп, қайта қол қою", "更正后重新签名"],
   "sign.gone": ["This action is no longer available: somebody else has decided, or the record has changed.", "Это решение больше недоступно: кто-то успел раньше или запись изменилась.", "Бұл шешім енді қолжетімсіз: біреу бұрын үлгерді не жазба өзгерді.", "该事项已无法处理：他人已先行处理，或记录已变更。"],

@@ -198,3 +198,28 @@ def test_what_a_registrar_has_typed_to_enrol_a_device_outlasts_the_lock(console,
     page.click("#unlock")
 
     expect(page.locator("[name=id]")).to_have_value("kz/truck/t-77")
+
+
+def test_joining_a_packing_list_keeps_a_typed_code(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"].replace(b"960400", b"")})
+    field(page, "goods.0.hs").fill("960400")
+    upload(page, "#import", "packing.csv", FILES["packing.csv"])
+    page.click("#join-files")
+
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
+    expect(field(page, "goods.0.hs")).to_have_value("960400")
+    expect(page.locator(".replaced")).to_have_count(0)
+
+
+def test_undoing_a_joined_file_returns_to_what_was_typed_after_the_first(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    field(page, "goods.0.description").fill("Flour sieve")
+    upload(page, "#import", "packing.csv", FILES["packing.csv"])
+    page.click("#join-files")
+
+    page.click("#undo-file")
+
+    expect(field(page, "goods.0.description")).to_have_value("Flour sieve")
+    expect(field(page, "goods.0.hs")).to_have_value("960400")

@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from tests.support.browser.console import go, settled
+from tests.support.browser.console import confirm, give_reason, go, settled
 from tests.support.harnesses.memory_post import GATE, KZ
 from tests.support.lanes.lane_status import status_of
 
@@ -126,3 +126,17 @@ def test_the_reason_for_a_legal_hold_outlasts_the_lock(console, computers):
     lock_and_unlock(page)
 
     expect(page.locator("#hold [name=reason]")).to_have_value("Court order 12")
+
+
+def test_a_truck_is_held_although_it_moves_on_during_the_review_and_can_be_held_again(console, computers):
+    mrn = console.post.trip(console.post.declare(), "started")
+    page = console.enter(computers, KZ, f"sign/escort.incident/{mrn}/hold")
+    give_reason(page, "legal_order")
+    page.click("[data-review]")
+    console.post.do("reach_border", GATE, mrn)
+
+    confirm(page)
+
+    assert console.post.movement(mrn).state == "held"
+    page.click("#further-hold")
+    expect(page.locator("[data-review]")).to_be_visible()

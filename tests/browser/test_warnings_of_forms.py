@@ -209,3 +209,22 @@ def test_the_review_of_a_plan_warns_of_another_carriers_truck(console, computers
     expect(page.locator(".prediction")).to_have_attribute("data-result", "accepted")
     expect(page.locator(".prediction-line", has_text="another carrier")).to_contain_text(warnings)
     expect(page.locator(".prediction-line", has_text="another carrier")).to_have_count(len(warnings))
+
+
+def test_a_reason_that_names_a_sealed_party_is_marked(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    upload(page, "#import", "invoice.csv", INVOICE)
+    buyer = page.locator("[name='content.consignee']")
+    expect(buyer).not_to_have_value("")
+    name = buyer.input_value()
+    sign(page)
+    ucr = console.post.last_statement.sub
+    console.post.do("declaration.register", KZ, ucr)
+    console.post.do("declaration.accept", KZ, ucr, {"number": make_kz_number(1)})
+
+    go(page, f"#/amend/{ucr}")
+    page.fill("[name=reason]", f"Asked for by {name}")
+    page.click("[data-review]")
+
+    expect(page.locator("[name=reason]")).to_have_attribute("aria-invalid", "true")
+    expect(page.locator(".error-summary")).to_contain_text("names a sealed party")

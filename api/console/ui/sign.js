@@ -320,3 +320,17 @@ export function SignForm({
     <//>
   `;
 }
+
+/** A link to the present address changes nothing by itself, but after signing it means a new form: `count` then rises. */
+export function useSigningRound() {
+  const [{ count, isSigned }, setRound] = useState({ count: 0, isSigned: false });
+  useLayoutEffect(() => {
+    const restart = (/** @type {MouseEvent} */ { target }) => {
+      const link = /** @type {Element} */ (target).closest("a");
+      if (isSigned && link?.hash === location.hash) setRound({ count: count + 1, isSigned: false });
+    };
+    addEventListener("click", restart);
+    return () => removeEventListener("click", restart);
+  }, [count, isSigned]);
+  return { count, isSigned, setSigned: (/** @type {boolean} */ value) => setRound({ count, isSigned: value }) };
+}

@@ -163,7 +163,7 @@ export function GoodsTable({ content, name }) {
       type: "number",
       value: ({ item }) => (item.mass_g ? item.mass_g / 1000 : null),
       cell: ({ item }) => html`<${Measures} item=${item} />`,
-      total: withTotal(mass(sumOf(content.goods, (item) => item.mass_g))),
+      total: withTotal(mass(sumOf(content.goods, (item) => item.mass_g) || undefined) || "—"),
     },
     { title: t("field.packages"), type: "number", value: ({ item }) => item.packages, exportOnly: true },
     {

@@ -126,6 +126,17 @@ function typedHead(values, initial) {
   return { ...Object.fromEntries(members), documents: documents.filter(isNew) };
 }
 
+/** Whether the user has only changed cells of a file's items, and `after` has each of those changes. */
+function keepsTypedCells(before, after) {
+  const { goods: read = [], ...totals } = before.fromFile?.goods ?? {};
+  const { goods: items, ...present } = goodsOf(before.content);
+  const isKept = (item, at) =>
+    Object.entries(item).every(
+      ([name, value]) => isSame(value, read[at][name]) || isSame(value, after.content.goods[at]?.[name]),
+    );
+  return read.length === items.length && isSame(totals, present) && items.every(isKept);
+}
+
 /**
  * Return what the user had entered in `before` and a file has replaced in `after`. Each has the `name` of its field,
  * and its `text` if it is one.
@@ -146,8 +157,24 @@ export function replacedEntries(before, after, initial) {
     ...files
       .filter((file) => file && !kept.some((each) => each.file === file))
       .map((file) => ({ name: "documents", text: file.name })),
-    ...(hasOwnGoods && !isSame(goods, goodsOf(after.content)) ? [{ name: "goods", text: "" }] : []),
+    ...(hasOwnGoods && !isSame(goods, goodsOf(after.content)) && !keepsTypedCells(before, after)
+      ? [{ name: "goods", text: "" }]
+      : []),
   ];
+}
+
+/** Return the values with the cells that their files leave empty, and that were typed in `before` for the same item. */
+export function withTypedCells(values, before) {
+  const onlyMatch = (items, { description }) => {
+    const matches = items?.filter((each) => description && each.description === description);
+    return matches?.length === 1 ? matches[0] : {};
+  };
+  const completed = (item) => {
+    const read = onlyMatch(before.fromFile?.goods?.goods, item);
+    const cells = Object.entries(onlyMatch(before.content.goods, item));
+    return { ...Object.fromEntries(cells.filter(([name, value]) => !isSame(value, read[name]))), ...item };
+  };
+  return { ...values, content: { ...values.content, goods: values.content.goods.map(completed) } };
 }
 
 /** Remove what a file has filled in, and keep what was typed. If it is only read again, attached documents stay. */

@@ -27,8 +27,9 @@ import {
   SignForm,
   TextField,
   useForm,
+  useSigningRound,
 } from "../../ui/index.js";
-import { useLayoutEffect, useMemo, useRef, useState } from "../../vendor/hooks.js";
+import { useMemo, useRef, useState } from "../../vendor/hooks.js";
 import { invoiceConcern, sumOf, sumsText, valueSums } from "../clearance/figures.js";
 import { unavailableText } from "../records/decision.js";
 import { cachedView } from "../records/profiles.js";
@@ -149,7 +150,10 @@ function withFollowingTotals(form) {
 /** Keep what the gateway has objected to, for as long as each field has the same value. */
 function useRefusals(form) {
   const refused = useRef(new Map());
+  // The fields that show their own refusal.
+  const marked = useRef(new Set());
   const refusal = (name) => {
+    marked.current.add(name);
     const found = refused.current.get(name);
     if (!found || found.value !== form.get(name)) return false;
     const [, at] = name.match(/^content\.goods\.(\d+)/) ?? [];
@@ -162,8 +166,9 @@ function useRefusals(form) {
     const cells = new Set(
       form.values.content.goods.flatMap((_, at) => COLUMNS.map(({ name }) => `content.goods.${at}.${name}`)),
     );
-    const elsewhere = problems.filter(({ field }) => !form.checks.has(field) && !cells.has(field));
+    marked.current.clear();
     form.validate();
+    const elsewhere = problems.filter(({ field }) => !marked.current.has(field) && !cells.has(field));
     const texts = elsewhere.map(({ field, message }) => [field, message].filter(Boolean).join(": "));
     throw new FormError(texts.length ? t("lodge.refused", { text: texts.join("; ") }) : t("lodge.correct"));
   };
@@ -176,7 +181,7 @@ function useRefusals(form) {
  * @param {any} props.initial
  * @param {string} props.draftName
  * @param {(values: any) => object} props.head the payload's fields besides the content
- * @param {(form: any) => any} [props.headFields] the controls for them, unless it is a new declaration
+ * @param {(form: any, field: (name: string, label: string) => object) => any} [props.headFields] the controls for them, unless it is a new declaration
  * @param {any} [props.before] the content that is replaced
  * @param {any} [props.notice]
  * @param {boolean} [props.sealsAll] it starts from a content whose descriptions or documents are sealed
@@ -236,7 +241,7 @@ function DeclarationForm({
         cancel=${before ? href("declaration", initial.subject) : href("declarations")} aids=${contentAids}
         review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
         <${FromFile} form=${form} kind=${kind} initial=${initial} />
-        <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form)}<//>
+        <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form, field)}<//>
         <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${goodsForm} refusal=${refusal} remembered=${remembered} /><//>
         <${Totals} form=${form} field=${field} />
         <${Terms} form=${form} field=${field} />
@@ -270,18 +275,11 @@ const back = () => ({ href: href("declarations"), label: t("nav.mine") });
 const lodging = ({ home, partner, carrier }) => ({ home, partner, carrier });
 
 export function Lodge({ caller }) {
-  const [{ count, isSigned }, setRound] = useState({ count: 0, isSigned: false });
-  // A link to the present address changes nothing by itself, but after signing it means a new form.
-  useLayoutEffect(() => {
-    const restart = ({ target }) =>
-      isSigned && target.closest(`a[href="${href("lodge")}"]`) && setRound({ count: count + 1, isSigned: false });
-    addEventListener("click", restart);
-    return () => removeEventListener("click", restart);
-  }, [count, isSigned]);
+  const { count, isSigned, setSigned } = useSigningRound();
   return html`
     <${Page} title=${t("lodge.title")} subtitle=${!isSigned && t("lodge.about")} back=${back()}>
       <${DeclarationForm} key=${count} kind=${LODGE} initial=${newValues(caller)} draftName="${LODGE}/form" head=${lodging}
-        onSigned=${(value) => setRound({ count, isSigned: value })} />
+        onSigned=${setSigned} />
     <//>
   `;
 }
@@ -322,8 +320,8 @@ const presentValues = ({ record: { ucr, home, partner }, content }) => ({
 });
 
 export function Amend({ params: [ucr = ""] }) {
-  const reason = (form) =>
-    html`<${TextField} form=${form} name="reason" label=${t("lodge.reason")} hint=${t("form.lasting")} maxLength=${200} />`;
+  const reason = (_form, field) =>
+    html`<${TextField} ...${field("reason", "lodge.reason")} hint=${t("form.lasting")} maxLength=${200} />`;
   const form = (present) => html`
     <${DeclarationForm} kind=${AMEND} initial=${presentValues(present)} draftName="${AMEND}/${ucr}/${present.record.version}"
       head=${(values) => ({ reason: values.reason })} headFields=${reason} before=${present.content} keepsTextsSealed=${hasSealedTexts(present)} notice=${incomplete(present)} />

@@ -6,7 +6,7 @@ import { Button, DropZone, html, Notice, plainLabel, useAction } from "../../ui/
 import { useRef, useState } from "../../vendor/hooks.js";
 import { ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { OtherEncoding, UnreadableFile } from "../records/unreadable.js";
-import { imported, replacedEntries, withoutFile } from "./content.js";
+import { imported, replacedEntries, withoutFile, withTypedCells } from "./content.js";
 import { forgetLayouts, readWithSaved, saveLayouts } from "./layouts.js";
 import { areOneConsignment, requestBody, sortDropped } from "./lists.js";
 import { Remarks } from "./review.js";
@@ -77,10 +77,12 @@ export function FromFile({ form, kind, initial }) {
     // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const isReadAgain = file === reading?.file;
     const typed = withoutFile(form.values, isReadAgain);
-    const values = isOpen ? typed : imported(typed, next, initial);
+    if (chosen.files) beforeFile.current = { values: form.values, reading };
+    const isJoined = lists.length > 0 && beforeFile.current?.values.original?.name === file.name;
+    const filled = isOpen ? typed : imported(typed, next, initial);
+    const values = isJoined && !isOpen ? withTypedCells(filled, beforeFile.current.values) : filled;
     const entries = [...((isReadAgain && values.replaced) || []), ...replacedEntries(form.values, values, initial)];
     const replaced = [...new Map(entries.map((each) => [JSON.stringify(each), each])).values()];
-    if (!isReadAgain) beforeFile.current = { values: form.values, reading };
     form.replace({ ...values, replaced, encoding, unconfirmed: isOpen ? next : undefined });
     // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
     if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))

@@ -7,8 +7,8 @@ import { t } from "../../core/i18n.js";
 import { outbox } from "../../core/outbox.js";
 import { recordHref } from "../../core/router.js";
 import { actionName, errorText } from "../../core/terms.js";
-import { Button, FormError, html, Notice, RadioField, SignForm, useForm } from "../../ui/index.js";
-import { useEffect, useRef, useState } from "../../vendor/hooks.js";
+import { Button, FormError, html, Notice, RadioField, SignForm, useForm, useSigningRound } from "../../ui/index.js";
+import { useEffect, useRef } from "../../vendor/hooks.js";
 import { idsText } from "../lanes/hold-text.js";
 import { QueueButtons } from "../queue/place.js";
 import { actionHref, actionsOf, eventOf, offerName, profileOf, shortFormOf, viewPath } from "./profiles.js";
@@ -34,6 +34,8 @@ const liftedBy = (view, kind) => (view?.hold?.holds ?? []).filter(({ lifted_by }
 function fingerprint(view, kind) {
   // A lot changes with every truck. A freeing names the objections that it answers, and the ledger compares those.
   if (kind === "declaration.free_trucks") return "";
+  // A hold or an incident is as urgent wherever the truck has got to meanwhile.
+  if (kind === "escort.incident") return "";
   const record = JSON.stringify(view.record, (name, value) => (VOLATILE.test(name) ? undefined : value));
   return record + liftedBy(view, kind).map(({ id }) => id);
 }
@@ -187,8 +189,16 @@ function Done({ statement: { kind, subject }, ids, view, caller }) {
   `;
 }
 
+/** @param {Omit<Parameters<typeof OneDecision>[0], "isSigned" | "setSigned">} props */
+export function DecisionForm(props) {
+  const { count, isSigned, setSigned } = useSigningRound();
+  return html`<${OneDecision} key=${count} ...${props} isSigned=${isSigned} setSigned=${setSigned} />`;
+}
+
 /**
  * @param {object} props
+ * @param {boolean} props.isSigned
+ * @param {(isSigned: boolean) => void} props.setSigned
  * @param {string} props.kind
  * @param {any} props.schema
  * @param {{ kind: string, schema: any }[]} [props.following] the further steps of the same decision
@@ -199,7 +209,9 @@ function Done({ statement: { kind, subject }, ids, view, caller }) {
  * @param {() => void} [props.reload]
  * @param {any} [props.done] shown once the statement is final, instead of links to other screens
  */
-export function DecisionForm({
+function OneDecision({
+  isSigned,
+  setSigned,
   kind,
   schema: own,
   following = [],
@@ -233,7 +245,6 @@ export function DecisionForm({
   // A release needs no typing, so even an untouched form must not slip to a version that its user has not read.
   const current = references(mergedSchema(allSteps), view?.record, part);
   form.values[NAMED] ??= current;
-  const [isSigned, setSigned] = useState(false);
   const fixed = { ...current, ...design.fixed?.({ ...context, form }) };
 
   const watching = { ...context, form, schema: mergedSchema(allSteps) };
