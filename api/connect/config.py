@@ -130,6 +130,7 @@ class RoutineRule:
     officer_percent: Annotated[float, Range(0, 100)] = 0.0
     receivers: tuple[str, ...] = ()
     yards: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the places of each firm's yards
+    trucks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # patterns for each carrier's computers
     needs_named_carrier: bool = True
     needs_attested_tare: bool = True
 

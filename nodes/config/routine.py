@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable
+from functools import partial
 
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_place
@@ -13,7 +14,10 @@ _PATTERNS = {
     "goods": (r"[0-9]{2,10}", "the first 2 to 10 digits of a tariff code"),
 }
 
-_OF_ONE_STEP = {"receivers": "plan", "yards": "plan", "needs_named_carrier": "plan", "needs_attested_tare": "start"}
+_OF_ONE_STEP = {
+    **dict.fromkeys(("receivers", "yards", "trucks", "needs_named_carrier"), "plan"),
+    "needs_attested_tare": "start",
+}
 
 
 def read_routine(table: ConfigTable, read_secrets: Callable[[ConfigTable], tuple[str, ...]]) -> Routine:
@@ -32,23 +36,28 @@ def read_routine(table: ConfigTable, read_secrets: Callable[[ConfigTable], tuple
 def _rule(step: str, table: ConfigTable) -> RoutineRule:
     if step == "plan" and "officer_percent" in table:
         raise table.fault("officer_percent", "a carrier could repeat its request: set it in [routine.start]")
-    readers = dict.fromkeys(("posts", "goods", "carriers", "receivers"), _names) | {"yards": _yards}
+    by_firm = {"yards": partial(_by_firm, parse_place), "trucks": partial(_by_firm, _parse_id_pattern)}
+    readers = dict.fromkeys(("posts", "goods", "carriers", "receivers"), _names) | by_firm
     return read_table(
         RoutineRule, table, readers, without=tuple(name for name, own in _OF_ONE_STEP.items() if own != step)
     )
 
 
-def _yards(table: ConfigTable, key: str) -> dict[str, tuple[str, ...]]:
+def _by_firm(parse: Callable[[str], object], table: ConfigTable, key: str) -> dict[str, tuple[str, ...]]:
     by_firm = table.subtable(key)
-    yards = {firm: by_firm.one_or_more_texts(firm) for firm in by_firm.left()}
-    for firm, places in yards.items():
+    listed = {firm: by_firm.one_or_more_texts(firm) for firm in by_firm.left()}
+    for firm, texts in listed.items():
         try:
             parse_participant_id(firm)
-            for place in places:
-                parse_place(place)
+            for text in texts:
+                parse(text)
         except IdentifierError as error:
             raise by_firm.fault(firm, str(error)) from error
-    return yards
+    return listed
+
+
+def _parse_id_pattern(pattern: str) -> object:
+    return parse_participant_id(pattern.replace("*", "0"))
 
 
 def _names(table: ConfigTable, key: str) -> tuple[str, ...]:

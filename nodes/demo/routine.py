@@ -41,7 +41,10 @@ def routine_steps(
         for firm in scenario.participants.values()
         if "carrier" in firm.roles
     }
-    rule = rule or RoutineRule(receivers=tuple(scenario.participants), needs_named_carrier=False, yards=yards)
+    trucks = {firm: tuple(each.id for each in scenario.trucks.values() if each.carrier == firm) for firm in yards}
+    rule = rule or RoutineRule(
+        receivers=tuple(scenario.participants), needs_named_carrier=False, yards=yards, trucks=trucks
+    )
     routine, stopping = Routine(dict.fromkeys(ROUTINE_STEPS, rule), cancels_unused_plans=True), threading.Event()
     with ExitStack() as stack:
         for side in running.network.authorities:

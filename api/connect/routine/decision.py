@@ -14,6 +14,9 @@ cancels_unused_plans = true
 carriers = ["kz/zhetysu-trans"]       # any step can be limited to carriers, posts and goods
 receivers = ["cn/baketu-logistics"]   # whom a carrier may make liable, besides itself
 
+[routine.plan.trucks]                 # the computers of each carrier's unmanned trucks
+"kz/zhetysu-trans" = ["kz/truck/t-9*"]
+
 [routine.plan.yards]                  # by declarant, carrier or receiver
 "kz/zhetysu-trans" = ["KZ/ELEVATOR-7@46700000,82700000", "CN/MILL-2@46740000,82950000"]
 
@@ -245,7 +248,7 @@ class RoutineJudge:
         _check_limits(rule, request.carrier, (route["exit_post"], route["entry_post"]), declarations)
         check_plates(terms, self._working)
         # This comes before anything that depends on the vehicle's other trips, which a stranger must not learn.
-        check_operator(request, declarations, self._working, self.last_start)
+        check_operator(request, declarations, self._working, self.last_start, rule)
         # A lane finds a movement by its plate, so with two plans it could record one load on the other.
         for other in self.unstarted:
             if (other.plan.departure, other.vehicle) == (self.authority, terms["vehicle"]):

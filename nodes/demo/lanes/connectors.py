@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 from comity._api.connect.config import ROUTINE_STEPS
-from comity._nodes.demo.lanes.trucks import CARRIER, YARD_PLACES
+from comity._nodes.demo.lanes.trucks import CARRIER, SHUTTLES, YARD_PLACES
 from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.processes import NodeProcess, comity_command
 
@@ -22,6 +22,7 @@ def connector_process(cast: Participants, who: str, folder: Path) -> NodeProcess
     lines = [f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in settings.items()]
     lines += [f"[routine.{step}]\n" for step in ROUTINE_STEPS]
     lines.append(f"[routine.plan.yards]\n{json.dumps(CARRIER)} = {json.dumps([*YARD_PLACES.values()])}\n")
+    lines.append(f"[routine.plan.trucks]\n{json.dumps(CARRIER)} = {json.dumps(SHUTTLES)}\n")
     folder.mkdir()
     file = folder / "connect.toml"
     file.write_text("".join(lines), encoding="utf-8")

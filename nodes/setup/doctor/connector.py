@@ -182,7 +182,8 @@ def _routine_names(client: Client, routine: Routine) -> Iterator[Result]:
         for post in rule.posts:
             if post not in posts:
                 yield Result(f"routine.{step}.posts", f"expected one of {', '.join(posts)}, got {post}")
-        for key, names in (("carriers", rule.carriers), ("receivers", rule.receivers), ("yards", rule.yards)):
+        for key in ("carriers", "receivers", "yards", "trucks"):
+            names = getattr(rule, key)
             for name in names:
                 try:
                     client.participant(name)

@@ -35,6 +35,7 @@ def load(folder, text):
         ("[routine.start]\nofficer_percent = 5", "secret_file"),
         ("[routine.plan]\nofficer_percent = 5", "repeat its request"),
         ('[routine.plan.yards]\n"kz/agro" = ["KZ/ELEVATOR"]', "@ and a position"),
+        ('[routine.plan.trucks]\n"kz/agro" = "KZ/778ABC18"', "routine.plan.trucks.kz/agro"),
         ('[routine.plan.yards]\n"Agro LLP" = "CNBKT"', "routine.plan.yards.Agro LLP"),
         ('[routine.start.yards]\n"kz/agro" = "CNBKT"', "is not a known key"),
         ("[routine.start]\ncarriers = []", "at least one entry"),

@@ -145,10 +145,35 @@ def test_a_rivals_truck_computer_is_not_planned(p):
     assert f"kz/truck/t-001 {NOT_ITS_OWN}" in ask(p, STEPPE, truck="kz/truck/t-001")[1]
 
 
-def test_a_new_computer_is_not_planned_with_a_tractor_that_has_had_another(p):
-    end(p, drive(p, SILK, OTHER_TRACTOR, truck="kz/truck/t-002"))
+def test_a_new_computer_is_planned_only_for_the_carrier_that_lists_it(p):
+    p.routine = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(trucks={STEPPE: ("kz/truck/t-00*",)})))
+    attest(p, TRACTOR, 15_000, carrier=STEPPE)
+    attest(p, OTHER_TRACTOR, 15_000, carrier=SILK)
 
-    assert f"kz/truck/t-001 {NOT_ITS_OWN}" in ask(p, SILK, OTHER_TRACTOR, truck="kz/truck/t-001")[1]
+    assert f"kz/truck/t-001 {NOT_ITS_OWN}" in ask(p, SILK, OTHER_TRACTOR, truck="kz/truck/t-001", manned=None)[1]
+    assert ask(p, STEPPE, truck="kz/truck/t-001", manned=None)[0].state == "planned"
+
+
+def test_an_officer_plans_only_the_first_trip_of_a_computer_that_is_not_listed(p):
+    attest(p, TRACTOR, 15_000, carrier=STEPPE)
+    request, reason = ask(p, STEPPE, truck="kz/truck/t-001")
+    assert f"kz/truck/t-001 {NOT_ITS_OWN}" in reason
+
+    end(p, drive(p, STEPPE, OTHER_TRACTOR, truck="kz/truck/t-001"))
+    p.connect()
+
+    assert Trip.decode(p.state.get(Trip.key(request.subject))).state == "planned"
+
+
+@pytest.mark.parametrize(("owner", "state"), [(None, "planned"), (STEPPE, "planned"), (SILK, "requested")])
+def test_a_declared_container_is_planned_unless_it_is_attested_for_a_rival(p, owner, state):
+    attest(p, TRACTOR, 8_000, carrier=STEPPE)
+    if owner:
+        attest(p, CONTAINER, 2_200, type="22G1", carrier=owner)
+
+    request, _ = ask(p, STEPPE, declarations=[p.declare(30, [CONTAINER])], containers=[CONTAINER])
+
+    assert request.state == state
 
 
 @pytest.mark.parametrize("is_attested", [True, False])
