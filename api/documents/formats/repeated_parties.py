@@ -29,6 +29,8 @@ _LEGAL_FORM = re.compile(
 )
 # In Russian and Kazakh, the firm's own name stands in quotation marks, after words such as "branch of".
 _QUOTED = re.compile('[«"“]([^«"“»”]+)[»"”]')
+# A full stop after one or two letters marks an initial or an abbreviation.
+_SENTENCE_END = re.compile(r"(?<=\w{3})[.!?]\s")
 # Chinese has no spaces, so each of its characters counts as a word. A number may follow letters, as in BIN1704.
 _WORD = re.compile(r"[\u3400-\u9fff]|\d+|[^\W\d_\u3400-\u9fff]+")
 # A shorter name would be found in codes and in ordinary words.
@@ -64,7 +66,7 @@ def repeated_parties(
                 found.warnings.append(Message("import.repeat_sealed", field=shown, party=party))
         elif _is_dispensable(path):
             found.warnings.append(Message("import.repeat_left_out", field=shown, party=party))
-        elif _must_be_readable(path) or all(_may_be_common_word(each, text) for each in repeated):
+        elif _must_be_readable(path) or all(_may_be_common_word(each, names[each], text) for each in repeated):
             found.warnings.append(Message("import.repeats_party", field=shown, party=party))
         else:
             found.problems.append(DraftProblem(Message("import.repeat_refused", party=party), path))
@@ -97,26 +99,25 @@ def _path(sealed_name: str) -> str:
 
 def _party_names(content: Mapping[str, Any], sealed: Collection[str]) -> dict[str, str]:
     """Return the names and numbers of the sealed parties, by their comparable words."""
-    names = {words: each for each in _party_texts(content, sealed) for words in (_words(each), *_quoted_names(each))}
-    return {words: name for words, name in names.items() if sum(map(str.isalnum, words)) >= _SHORTEST_NAME}
-
-
-def _quoted_names(text: str) -> list[str]:
-    """Return the words of each quotation. A single word may be a common one, so it keeps its quotation marks."""
-    return [words if len(words.split()) > 1 else f"«{words}»" for words in map(_words, _QUOTED.findall(text))]
+    names = {_words(part): each for each in _party_texts(content, sealed) for part in (*_QUOTED.findall(each), each)}
+    return {words: name for words, name in names.items() if len(words.replace(" ", "")) >= _SHORTEST_NAME}
 
 
 def _names_in(text: str, names: Iterable[str]) -> list[str]:
-    words = "".join((_words(text), *(each for each in _quoted_names(text) if each.startswith("«"))))
+    words = _words(text)
     return [name for name in names if name in words]
 
 
-def _may_be_common_word(name: str, text: str) -> bool:
-    """Return whether a name is one word, which the text uses without a legal form or a capital amid a sentence."""
-    if len(name.split()) > 1 or name.strip().isdigit() or _LEGAL_FORM.search(text):
+def _may_be_common_word(name: str, party: str, text: str) -> bool:
+    """Return whether a name is one word, which the text does not use as it would a firm's name.
+
+    A legal form or quotation marks show that. So does a capital amid a sentence, if the word is the party's whole name.
+    """
+    is_marked = _LEGAL_FORM.search(text) or name in map(_words, _QUOTED.findall(text))
+    if len(name.split()) > 1 or name.strip().isdigit() or is_marked:
         return False
-    later_words = (word for sentence in re.split(r"[.!?]\s", text) for word in sentence.split()[1:])
-    return not any(word[0].isupper() and _words(word) == name for word in later_words)
+    later_words = (word for sentence in _SENTENCE_END.split(text) for word in sentence.split()[1:])
+    return name != _words(party) or not any(word[0].isupper() and _words(word) == name for word in later_words)
 
 
 def _party_texts(content: Mapping[str, Any], sealed: Collection[str]) -> Iterator[str]:

@@ -75,6 +75,7 @@ def test_a_file_equals_its_declaration_with_or_without_the_place():
         (BUYER, f"sold to {BUYER.lower()}"),
         ("Dorbiljin LLP", "sold to Dorbiljin."),
         ("ТОО Астык", "продано тоо астык"),
+        ("ИП Сейтказин", "Покупатель А. Сейтказин"),
         ("ТОО Торговый дом «Бахты»", "продано ТД «Бахты»"),
         ("塔城面粉有限公司", "改售给塔城面粉"),
     ],
@@ -102,6 +103,7 @@ def test_a_common_word_in_a_name_stops_nothing(buyer):
         ("Филиал ТОО Агро Экспорт",) * 2,
         ("Товарищество с ограниченной ответственностью Агро Экспорт", "склад ТОО Агро Экспорт"),
         ("Семейский филиал ТОО «Агро Экспорт»", "склад Агро Экспорт"),
+        ("Семейский филиал ТОО «Астыкжан»", "склад Астыкжан"),
     ],
 )
 def test_a_name_is_found_wherever_its_legal_form_stands(buyer, place):
