@@ -67,12 +67,19 @@ def absent_key_marker(site: Installation, public: bytes) -> Path:
     return site.keys / f"envelope-{public.hex()[:8]}.absent"
 
 
+def envelope_key_in(content: bytes) -> bytes | None:
+    """Return the public key, if this is a private envelope key."""
+    with suppress(LedgerError):
+        return EnvelopePrivateKey.from_pem(content).public
+    return None
+
+
+def keeps_envelope_key(site: Installation, public: bytes) -> bool:
+    return any(envelope_key_in(path.read_bytes()) == public for path in files_in(site.keys).values())
+
+
 def has_envelope_key(site: Installation, public: bytes) -> bool:
-    for path in files_in(site.keys).values():
-        with suppress(LedgerError):
-            if EnvelopePrivateKey.from_pem(path.read_bytes()).public == public:
-                return True
-    return exists(absent_key_marker(site, public))
+    return keeps_envelope_key(site, public) or exists(absent_key_marker(site, public))
 
 
 def has_used_first_start(site: Installation, validator: Program) -> bool:

@@ -48,7 +48,6 @@ from comity._api.runtime.store_record import RECORDS
 from comity._contracts.catalogue import MANDATORY_CONTRACTS
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.release_history import current_release
-from comity._ledger.errors import LedgerError
 from comity._ledger.paths import exists, is_dir, is_vacant, matching, read_if_present
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
@@ -339,12 +338,14 @@ class Planner:
         site, changes = self._site, self._changes
         original, copy = site.keys / ENVELOPE_KEY, site.folder / gateway.folder / ENVELOPE_KEY
         if site.gateways_open_sealed_data is False:
-            for name in [name for name, content in files.items() if _is_envelope_key(content)]:
+            for name, content in [*files.items()]:
+                if (public := delivered.envelope_key_in(content)) is None:
+                    continue
                 path = copy.parent / name
-                if files.pop(name) != read_if_present(original):
-                    raise ConfigError(
-                        f"{path} may be the last copy of that key: move it to {site.keys}, under a new name"
-                    )
+                if not delivered.keeps_envelope_key(site, public):
+                    advice = f"copy it to {site.keys}, under a new name"
+                    raise ConfigError(f"{path} may be the last copy of that key: {advice}")
+                del files[name]
                 changes.add("remove", path, path.unlink)
                 changes.warnings.append(f"delete {name} on the machine of {gateway.name} and in its backups too")
         elif ENVELOPE_KEY not in files and gateways.opens_sealed_data(site):
@@ -523,11 +524,3 @@ def _checked_bundle(path: Path) -> str:
     if not is_ours:
         raise ConfigError(f"{path}: is not a bundle of {current_release()}: run this command from the bundle's release")
     return _sha256(path)
-
-
-def _is_envelope_key(content: bytes) -> bool:
-    try:
-        EnvelopePrivateKey.from_pem(content)
-    except LedgerError:
-        return False
-    return True

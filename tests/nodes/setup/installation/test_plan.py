@@ -88,7 +88,7 @@ def test_one_setting_keeps_the_envelope_key_away(had_it):
     assert "No changes." in apply()
 
 
-def test_a_later_envelope_key_is_neither_left_on_a_gateway_nor_deleted():
+def test_a_later_envelope_key_leaves_a_gateway_once_the_authority_has_a_copy():
     apply()
     later = next(Path("ru-fts/gateways").iterdir()) / "envelope-2027.key"
     later.write_bytes(EnvelopePrivateKey.generate().to_pem())
@@ -98,7 +98,10 @@ def test_a_later_envelope_key_is_neither_left_on_a_gateway_nor_deleted():
 
     assert result.exit_code
     assert "envelope-2027.key may be the last copy of that key" in result.output
-    assert later.exists()
+    shutil.copy(later, load_installation(FILE).keys / later.name)
+    assert "delete envelope-2027.key on the machine" in apply()
+    assert envelope_keys_of_gateways() == (set(), set())
+    assert not later.exists()
 
 
 def test_an_earlier_installation_gives_out_the_envelope_key_only_when_asked():
