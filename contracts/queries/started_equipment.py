@@ -23,16 +23,19 @@ def started_equipment(record: Movement) -> StartedEquipment:
     started_ms = next((each.recorded_ms for each in timeline.steps if each.what == STARTED and not each.void), 0)
     present = _names_in((*equipment_of(record), record.truck))
     joined: set[str] = set()
+    replaced: set[str] = set()
     mistyped: set[str] = set()
     for amendment in (each for each in timeline.amendments if each.recorded_ms > started_ms):
         for _, old, new in (change for change in amendment.changes if change[0] in _FIELDS):
-            if amendment.reason_code == "data_error":
-                mistyped |= _names_in(old) - _names_in(new)
-            else:  # a tractor that takes over on the way may be another firm's
-                joined |= _names_in(new) - _names_in(old)
+            gone, come = _names_in(old) - _names_in(new), _names_in(new) - _names_in(old)
+            is_correction = amendment.reason_code == "data_error"
+            # A tractor that takes over on the way may be another firm's.
+            if not is_correction or gone & joined:
+                joined |= come - replaced
+            (mistyped if is_correction else replaced).update(gone)
     if not started_ms:
         return StartedEquipment(0, set(), present | mistyped)
-    return StartedEquipment(started_ms, present - joined, mistyped - present)
+    return StartedEquipment(started_ms, (present | replaced) - joined, mistyped - present)
 
 
 def _names_in(value: Any) -> set[str]:

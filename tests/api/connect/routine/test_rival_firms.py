@@ -7,6 +7,7 @@ from comity._api.connect.routine.plans import route_of
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.trip_references import request_id
+from comity._contracts.queries.started_equipment import started_equipment
 from tests.support.connectors.clerk import post_with_clerk
 from tests.support.contracts.customs import attest
 from tests.support.harnesses.memory_post import KZ, NEWEST_ESCORT, SILK, STEPPE, WHY
@@ -185,6 +186,15 @@ def test_a_mistyped_plate_is_its_owners_again_once_it_is_corrected(p, is_atteste
 
     assert NOT_ITS_OWN in ask(p, SILK)[1]
     assert ask(p, STEPPE)[0].state == "planned"
+
+
+def test_a_tractor_that_broke_down_stays_its_carriers_and_the_relief_does_not_become_it(p):
+    mrn = drive(p, SILK)
+    p.wait(60)
+    p.do("amend", KZ, mrn, {"vehicle": "KZ/770ABC18", "reason_code": "vehicle_fault"})
+    p.do("amend", KZ, mrn, {"vehicle": OTHER_TRACTOR, "reason_code": "data_error"})
+
+    assert started_equipment(p.movement(mrn)).own == {TRACTOR}
 
 
 def test_the_trips_that_an_earlier_release_has_read_count(p):
