@@ -13,6 +13,8 @@ import { Remarks } from "./review.js";
 import { LODGE, SLOW_MS } from "./sealing.js";
 import { FileReading } from "./sheet.js";
 
+/** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, isRecoded?: boolean }} Dropped */
+
 function Attached({ form }) {
   const { original, lists = [] } = form.values;
   if (!original) return null;
@@ -38,8 +40,8 @@ function FurtherFiles({ earlier, dropped, onFiles, onCancel }) {
   return html`
     <${Notice} tone="warning" role="alert" title=${t("lodge.further", { name: namesOf(dropped) })}>
       <div class="actions">
-        ${mayJoin && html`<${Button} small variant="primary" id="join-files" onClick=${() => onFiles(joined)}>${t("lodge.further.join", { name: namesOf(earlier) })}<//>`}
-        <${Button} small id="replace-files" onClick=${() => onFiles(dropped)}>${t("lodge.further.replace")}<//>
+        ${mayJoin && html`<${Button} small variant="primary" id="join-files" onClick=${() => onFiles({ files: joined, isJoined: true })}>${t("lodge.further.join", { name: namesOf(earlier) })}<//>`}
+        <${Button} small id="replace-files" onClick=${() => onFiles({ files: dropped })}>${t("lodge.further.replace")}<//>
         <${Button} small variant="quiet" onClick=${onCancel}>${t("cancel")}<//>
       </div>
     <//>
@@ -49,13 +51,13 @@ function FurtherFiles({ earlier, dropped, onFiles, onCancel }) {
 /** `initial` are the values with which the form started: whatever differs from them was entered by the user. */
 export function FromFile({ form, kind, initial }) {
   const [reading, setReading] = useState(/** @type {any} */ (form.values.unconfirmed ?? null));
-  const lastDropped = useRef(/** @type {File[]} */ ([]));
+  const lastDropped = useRef(/** @type {Dropped} */ ({ files: [] }));
   const [further, setFurther] = useState(/** @type {File[] | null} */ (null));
   const beforeFile = useRef(/** @type {any} */ (null));
   const { run, busy, error } = useAction(async (/** @type {any} */ chosen, /** @type {any} */ given) => {
     const { file, lists, openedBy } = chosen.files ? await sortDropped(chosen.files) : chosen;
     // An encoding holds for the files that were dropped together, and never for the next ones.
-    const { encoding } = chosen;
+    const { encoding, isJoined, isRecoded } = chosen;
     const { home, partner, content } = withoutFile(form.values);
     // A sheet names no countries, and the gateway needs them to find an earlier lodging of it.
     const route = { "fields.dispatch_country": content.origin, "fields.destination_country": content.destination };
@@ -72,32 +74,35 @@ export function FromFile({ form, kind, initial }) {
     const { report } = found;
     const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
     if (given && !isOpen) saveLayouts(found);
-    const next = { ...found, file, lists, openedBy, encoding, given: given ?? {}, isOpen };
+    const next = { ...found, file, lists, openedBy, encoding, isJoined, given: given ?? {}, isOpen };
     setReading(next);
     // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const isReadAgain = file === reading?.file;
     const typed = withoutFile(form.values, isReadAgain);
-    if (chosen.files) beforeFile.current = { values: form.values, reading };
-    const isJoined = lists.length > 0 && beforeFile.current?.values.original?.name === file.name;
+    if (chosen.files && !isRecoded) beforeFile.current = { values: form.values, reading };
+    const beforeJoin = isJoined && beforeFile.current?.values;
     const filled = isOpen ? typed : imported(typed, next, initial);
-    const values = isJoined && !isOpen ? withTypedCells(filled, beforeFile.current.values) : filled;
-    const entries = [...((isReadAgain && values.replaced) || []), ...replacedEntries(form.values, values, initial)];
+    const values = beforeJoin && !isOpen ? withTypedCells(filled, beforeJoin) : filled;
+    // While a join's questions are open, the form has no goods, but it gets the typed cells back afterwards.
+    const entries = beforeJoin
+      ? replacedEntries(beforeJoin, isOpen ? beforeJoin : values, initial)
+      : [...((isReadAgain && values.replaced) || []), ...replacedEntries(form.values, values, initial)];
     const replaced = [...new Map(entries.map((each) => [JSON.stringify(each), each])).values()];
     form.replace({ ...values, replaced, encoding, unconfirmed: isOpen ? next : undefined });
     // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
     if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))
       setTimeout(() => form.validate());
   });
-  const take = (files, encoding) => {
-    lastDropped.current = files;
+  const take = (/** @type {Dropped} */ dropped) => {
+    lastDropped.current = dropped;
     setFurther(null);
-    run({ files, encoding }, undefined);
+    run({ encoding: "", ...dropped }, undefined);
   };
   const { original, lists = [], fromFile, encoding } = form.values;
   const earlier = (reading ? [reading.file, ...reading.lists, ...reading.openedBy] : [original, ...lists]).filter(
     Boolean,
   );
-  const drop = (files) => (reading || fromFile?.goods ? setFurther(files) : take(files, ""));
+  const drop = (files) => (reading || fromFile?.goods ? setFurther(files) : take({ files }));
   const undo = () => {
     setReading(beforeFile.current.reading);
     form.replace(beforeFile.current.values);
@@ -113,9 +118,9 @@ export function FromFile({ form, kind, initial }) {
     <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && drop(files)}>
       <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
-    <${UnreadableFile} error=${error} onEncoding=${(encoding) => take(lastDropped.current, encoding)} />
-    ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${(files) => take(files, "")} onCancel=${() => setFurther(null)} />`}
-    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take(earlier, other)} />`}
+    <${UnreadableFile} error=${error} onEncoding=${(encoding) => take({ ...lastDropped.current, encoding })} />
+    ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${take} onCancel=${() => setFurther(null)} />`}
+    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, isRecoded: true })} />`}
     <${Attached} form=${form} />
     <${Replaced} entries=${form.values.replaced} onUndo=${beforeFile.current && undo} />
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
