@@ -103,6 +103,10 @@ def await_condition(cluster: Cluster, kind: str) -> str:
 
 def remaining(cluster: Cluster) -> list[str]:
     """Wait until no node has an error or a warning, and return those that stay."""
+    # The run has no attachments, so nobody enrols the keys with which the gateways would copy them.
+    unrelated = {"cannot_sign"}
+    if not cluster.disks:  # the nodes then report this machine's
+        unrelated.add("disk_filling")
 
     def present() -> list[str]:
         found = []
@@ -111,8 +115,7 @@ def remaining(cluster: Cluster) -> list[str]:
             codes = re.findall(r"(?m)^(?:error|warning) (\w+)", text) + re.findall(
                 r'"code":"(\w+)","severity":"(?:error|warning)"', text
             )
-            # Without disks of their own, the nodes report this machine's.
-            found += [f"{code} at {name}" for code in codes if cluster.disks or code != "disk_filling"]
+            found += [f"{code} at {name}" for code in codes if code not in unrelated]
         return found
 
     return [] if _soon(lambda: not present()) else present()
