@@ -69,9 +69,6 @@ def add(
     from comity._ledger.tlog.policy import is_trust_file
 
     folder = user_contexts()
-    names = folder.names()
-    if name in names and not replace:
-        stop(f"the context {name} exists: choose another name, or add --replace", EXIT_USAGE)
     if bool(participant) != (key is not None):
         stop("--as and --key must be given together", EXIT_USAGE)
     if not (gateways or participant or policy):
@@ -85,8 +82,13 @@ def add(
         stop(f"{policy}: expected a trust file, because a plain policy names no ledger: see `comity trust`", EXIT_USAGE)
     participant = participant and canonical_identifier(parse_participant_id, participant, "--as")
     places = (str(each.absolute() if isinstance(each, Path) else each or "") for each in (key, policy, gateway_ca))
-    folder.save(Context(name, gateways, participant, *places))
-    if not names:
+    added = Context(name, gateways, participant, *places)
+    names = folder.names()
+    is_repeated = name in names and not replace
+    if is_repeated and folder.load(name) != added:
+        stop(f"the context {name} exists: choose another name, or add --replace", EXIT_USAGE)
+    folder.save(added)
+    if not names or (is_repeated and not folder.current()):  # `network init` chooses none of those that it writes
         folder.use(name)
     is_current = folder.current() == name
     click.echo(

@@ -158,6 +158,15 @@ def test_a_mistake_is_named_and_changes_nothing(line, said):
     assert run("context list --json").stdout == before
 
 
+def test_a_context_that_the_founder_has_written_can_be_added_again_and_becomes_current(monkeypatch):
+    run("network init border --base-port 7000 --validators 1")
+    monkeypatch.setenv("COMITY_CONTEXTS", "border/contexts")
+    gateway = run("context show kz-registrar --field gateway").stdout.strip()
+    signer = "--as kz-kgd/registrar --key border/authorities/kz-kgd/registrar.key --policy border/policy/kz-kgd.trust"
+
+    assert "it is the current context" in run(f"context add kz-registrar --gateway {gateway} {signer}").stdout
+
+
 def test_no_other_context_takes_the_place_of_a_removed_one():
     run("context remove kz")
     assert json.loads(run("context list --json").stdout)["current"] is None
