@@ -223,3 +223,17 @@ def test_undoing_a_joined_file_returns_to_what_was_typed_after_the_first(console
 
     expect(field(page, "goods.0.description")).to_have_value("Flour sieve")
     expect(field(page, "goods.0.hs")).to_have_value("960400")
+
+
+def test_typed_codes_outlast_a_reload_while_a_joined_file_has_a_question(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"].replace(b"960400", b"")})
+    field(page, "goods.0.hs").fill("960400")
+    upload(page, "#import", "packing.csv", FILES["packing.csv"].replace(b"G.W. (kg)", b"G.W."))
+    page.click("#join-files")
+    reload_once_stored(page, "unconfirmed")
+
+    page.select_option("[data-key=mass_unit]", "kg")
+    page.click("#confirm-layout")
+
+    expect(field(page, "goods.0.hs")).to_have_value("960400")

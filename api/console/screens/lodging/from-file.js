@@ -13,7 +13,7 @@ import { Remarks } from "./review.js";
 import { LODGE, SLOW_MS } from "./sealing.js";
 import { FileReading } from "./sheet.js";
 
-/** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, isRecoded?: boolean }} Dropped */
+/** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, beforeJoin?: object, isRecoded?: boolean }} Dropped */
 
 function Attached({ form }) {
   const { original, lists = [] } = form.values;
@@ -74,13 +74,14 @@ export function FromFile({ form, kind, initial }) {
     const { report } = found;
     const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
     if (given && !isOpen) saveLayouts(found);
-    const next = { ...found, file, lists, openedBy, encoding, isJoined, given: given ?? {}, isOpen };
+    // It is part of the reading, which the draft keeps while its questions are open.
+    const beforeJoin = isJoined ? (chosen.beforeJoin ?? form.values) : undefined;
+    const next = { ...found, file, lists, openedBy, encoding, isJoined, beforeJoin, given: given ?? {}, isOpen };
     setReading(next);
     // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const isReadAgain = file === reading?.file;
     const typed = withoutFile(form.values, isReadAgain);
     if (chosen.files && !isRecoded) beforeFile.current = { values: form.values, reading };
-    const beforeJoin = isJoined && beforeFile.current?.values;
     const filled = isOpen ? typed : imported(typed, next, initial);
     const values = beforeJoin && !isOpen ? withTypedCells(filled, beforeJoin) : filled;
     // While a join's questions are open, the form has no goods, but it gets the typed cells back afterwards.
@@ -120,7 +121,7 @@ export function FromFile({ form, kind, initial }) {
     <//>
     <${UnreadableFile} error=${error} onEncoding=${(encoding) => take({ ...lastDropped.current, encoding })} />
     ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${take} onCancel=${() => setFurther(null)} />`}
-    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, isRecoded: true })} />`}
+    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, beforeJoin: reading?.beforeJoin, isRecoded: true })} />`}
     <${Attached} form=${form} />
     <${Replaced} entries=${form.values.replaced} onUndo=${beforeFile.current && undo} />
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
