@@ -135,7 +135,8 @@ def derive(gateway: str, participant: str, key: KeyLocation, as_json: bool) -> N
     with open_client(gateway, participant, key) as client, progress_bar("trips") as progress:
         if not versions_in_force(client.governance()).get("standing"):
             stop("the contract standing is not in force yet: comity upgrade plan has the next step", EXIT_FAILED)
-        if not any(role.startswith("customs.") for role in client.participant(participant)["roles"]):
+        roles = client.participant(participant)["record"]["roles"]
+        if not any(role.startswith("customs.") for role in roles):
             stop(f"{participant} may not derive trips: ask an officer or the registrar", EXIT_USAGE)
         mrns, ledger, private = underived_trips(client), command_ledger(client), private_key(key)
         results = derive_trips(client, mrns, lambda kind, mrn: sign_for(ledger, private, participant, kind, mrn, {}))
