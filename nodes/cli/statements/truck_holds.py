@@ -21,7 +21,9 @@ from comity._nodes.cli.statements.commands import decide, event_command, event_p
 from comity._nodes.cli.subjects import mrn_of, subject_of
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
-_INCIDENT, _READ, _RESUME = "escort.incident", "escort.read", "escort.resume"
+_INCIDENT = "escort.incident"
+_READ = "escort.read"
+_RESUME = "escort.resume"
 _POLL_S = 0.5
 _REASON_FIELDS = {"note", "reason", "reason_code"}
 _LEFT_FOR = {

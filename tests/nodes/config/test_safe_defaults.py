@@ -33,7 +33,8 @@ EXPLAINED = {
     "backup": "its absence chooses the first gateway",
     "until_open": "its absence is `weighed_until_open`",
 }
-OPTIONS_THAT_ARE_ON = {"--majority", "--annex", "--clerks"}
+# Without `--documents`, officers could not read sealed fields in the console. A new installation has it too.
+OPTIONS_THAT_ARE_ON = {"--majority", "--annex", "--clerks", "--documents"}
 
 
 def declared_switches():
