@@ -136,6 +136,8 @@ def _labelled_value(remark: Remark, language: str) -> str:
     subject = "" if remark.value == "tare" else remark.subject  # that of a tare is only the name of a field
     label = " ".join(filter(None, (translate(language, f"remark.{remark.topic}"), subject)))
     parts = [word(language, TOPICS[remark.topic].words, remark.value)]
+    if (remark.topic, remark.value, remark.resolved) == ("import", "cancelled", False):
+        parts = [translate(language, "remark.import.refused")]
     expected, seen = (
         mass(each, language) if isinstance(each, int) else each for each in (remark.expected, remark.seen)
     )

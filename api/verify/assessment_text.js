@@ -187,7 +187,10 @@ function changeText(key, language) {
 function labelledValue(remark, language) {
   const subject = remark.value === "tare" ? "" : remark.subject; // that of a tare is only the name of a field
   const label = [say(language, `remark.${remark.topic}`), subject].filter(Boolean).join(" ");
-  const each = [word(language, TOPICS[remark.topic].words, remark.value)];
+  const isRefusal = remark.topic === "import" && remark.value === "cancelled" && !remark.resolved;
+  const each = [
+    isRefusal ? say(language, "remark.import.refused") : word(language, TOPICS[remark.topic].words, remark.value),
+  ];
   const [expected, seen] = [remark.expected, remark.seen].map((value) =>
     typeof value === "number" ? mass(value, language) : value,
   );

@@ -415,7 +415,8 @@ def test_the_trade_sees_a_refusal_wherever_the_truck_is_listed(computers, corrid
     corridor.on_the_road(driving)
     exporter = computers.enter(corridor, "declarant", link={"as": lot.record()["declarant"]}, viewport=LAPTOP)
     go(exporter, "#/declarations")
-    expect(shown_verdict(exporter, lot.ucr)).to_contain_text(f"NOT IN ORDERImport declaration {lot.ucr}")
+    refusal = f"NOT IN ORDERImport under declaration {lot.ucr}: cancelled, so the goods count as refused"
+    expect(shown_verdict(exporter, lot.ucr)).to_contain_text(refusal)
     go(exporter, address("declaration", lot.ucr))
     expect(exporter.locator("#trucks [data-verdict] .badge")).to_have_text(["NOT IN ORDER", "IN ORDER"])
     expect(exporter.locator("[data-task]")).to_have_count(0)
@@ -441,7 +442,7 @@ def test_the_trade_sees_a_refusal_wherever_the_truck_is_listed(computers, corrid
 
     carrier.set_viewport_size(PHONE)
     go(carrier, address("movement", lot.mrns[0]))
-    expect(carrier.locator("#verdict")).to_contain_text(f"NOT IN ORDERImport declaration {lot.ucr}")
+    expect(carrier.locator("#verdict")).to_contain_text(refusal)
     expect(carrier.get_by_role("button", name="Get the certificate (PDF)")).to_be_in_viewport(ratio=1)
     assert not overflows(carrier)
     # The list has already loaded this verdict.
