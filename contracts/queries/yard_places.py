@@ -61,4 +61,4 @@ def rival_of(yard: Yard, others: Iterable[Yard]) -> str | None:
 def place_taken(yard: Yard, others: Iterable[Yard]) -> tuple[Outcome, str] | None:
     rival = rival_of(yard, others)
     advice = "a yard needs a place of its own, and one firm's ids name it before the last slash, as in kz/agro/scale-1"
-    return (Outcome.PAYLOAD_FIELD_MISSING, f"this place belongs to the firm of {rival}; {advice}") if rival else None
+    return (Outcome.POST_NOT_OF_TERMINAL, f"this place belongs to the firm of {rival}; {advice}") if rival else None

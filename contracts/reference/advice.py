@@ -569,8 +569,9 @@ ADVICE: dict[Outcome, Advice] = {
         "First enrol the company that takes over, as a declarant.",
     ),
     O.POST_NOT_OF_TERMINAL: Advice(
-        "A post was given for a participant that is not a terminal, or the post lies in another country.",
-        "Correct the post, whose country must be the terminal's. Only a customs lane may have none.",
+        "A post was given for a participant that is not a terminal, lies in another country, or is another firm's.",
+        "Correct the post: it must be in the terminal's country, and a yard's must be its own firm's. Only a customs "
+        "lane may have none.",
     ),
     O.KEY_VALIDITY_TOO_FAR: Advice(
         "The key would begin more than a year from now or before the year 2000, or expire more than 20 years after it "

@@ -227,4 +227,7 @@ def test_a_reason_that_names_a_sealed_party_is_marked(console, computers):
     page.click("[data-review]")
 
     expect(page.locator("[name=reason]")).to_have_attribute("aria-invalid", "true")
-    expect(page.locator(".error-summary")).to_contain_text("names a sealed party")
+    expect(page.locator(".error-summary")).to_contain_text("write “the seller” or “the buyer” instead")
+    page.fill("[name=reason]", "Asked for by the buyer")
+    page.click("[data-review]")
+    expect(page.locator(".review")).to_contain_text("Asked for by the buyer")

@@ -3,6 +3,7 @@
 import pytest
 
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.reference.advice import advice_of
 from comity._ledger.chain.chain import Chain
 from comity._nodes.validator.intake.precheck import precheck_payload
 from comity._nodes.validator.intake.yard_places import YardPlaces
@@ -80,6 +81,7 @@ def place_refusal(post, name, event="enrol", payload=None, places=None):
     places = places or YardPlaces(post.chain.state, post.records)
     refusal = places.rejection(statement)
     places.queued(statement)
+    assert refusal is None or "its own firm's" in advice_of(refusal.outcome).do
     return refusal and refusal.detail
 
 
