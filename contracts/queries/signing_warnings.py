@@ -27,7 +27,7 @@ YARD_NAMED_LIKE_CUSTOMS = (
     "a certificate can take this yard for customs, because its id begins with the authority's name; "
     "enrol a private yard under another id"
 )
-IN_DOUBT = "other trucks of the export would be not yet in order until the importing side frees them"
+IN_DOUBT = "later trucks of the export would be not yet in order until the importing side frees them"
 
 
 def signing_warnings(working: WorkingSet, statement: Statement, before: Any, after: Any) -> Iterator[str]:

@@ -1,9 +1,11 @@
 """What a declarant has typed or dropped is part of the draft. Nothing leaves it without a notice."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.console import go, settled, sign, upload
+from tests.support.browser.console import go, lock_and_unlock, settled, sign, upload
 from tests.support.harnesses.memory_post import AGRO
 from tests.support.paths import ROOT
 from tests.support.waiting import wait_until
@@ -66,6 +68,23 @@ def test_a_packing_list_is_still_attached_after_a_reload(console, computers):
 
     expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
     assert len(signed_content(console, page)["attachments"]) == 2
+
+
+def test_a_declarants_own_fields_are_never_called_confidential(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, FILES)
+    sign(page)
+    held = []
+    page.route(re.compile("/content"), lambda route: held.append(route))
+
+    with page.expect_request(re.compile("/content")):
+        page.evaluate("(ucr) => { location.hash = `#/declaration/${ucr}`; }", console.post.last_statement.sub)
+
+    expect(page.locator("#goods")).to_contain_text("960400")
+    assert "confidential" not in page.locator("main").inner_text()
+    held[0].continue_()
+    expect(page.locator("main")).to_contain_text("Tacheng Bakery")
+    assert "confidential" not in page.locator("main").inner_text()
 
 
 def test_files_that_are_detached_go_together(console, computers):
@@ -193,9 +212,7 @@ def test_what_a_registrar_has_typed_to_enrol_a_device_outlasts_the_lock(console,
     page = console.enter(computers, console.post.enrol("kz-kgd/deputy", "customs.registrar"), "enrol", pin="704913")
     page.fill("[name=id]", "kz/truck/t-77")
 
-    page.evaluate("import('./core/session.js').then(({ lockDesk }) => lockDesk())")
-    page.fill("[name=pin]", "704913")
-    page.click("#unlock")
+    lock_and_unlock(page, "704913")
 
     expect(page.locator("[name=id]")).to_have_value("kz/truck/t-77")
 
@@ -212,16 +229,47 @@ def test_joining_a_packing_list_keeps_a_typed_code(console, computers):
     expect(page.locator(".replaced")).to_have_count(0)
 
 
-def test_undoing_a_joined_file_returns_to_what_was_typed_after_the_first(console, computers):
+def test_joining_a_packing_list_keeps_the_cells_that_were_edited(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"] + b"Brush;960390;10;50\n"})
+    edits = {
+        "consignee": "Nur Bakery",
+        "goods.0.description": "Flour sieve",
+        "goods.0.gross_mass_g": "190",
+        "goods.1.value.amount": "60",
+    }
+    for name, text in edits.items():
+        field(page, name).fill(text)
+    upload(page, "#import", "packing.csv", FILES["packing.csv"] + b"Brush;10;1;4\n")
+
+    page.click("#join-files")
+
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
+    expect(page.locator(".replaced")).to_have_count(0)
+    content = signed_content(console, page)
+    assert (content["consignee"], content["gross_mass_g"], content["value"]["amount"]) == (
+        "Nur Bakery",
+        194_000,
+        96_000,
+    )
+    assert [(each["description"], each["gross_mass_g"], each["packages"]) for each in content["goods"]] == [
+        ("Flour sieve", 190_000, 9),
+        ("Brush", 4_000, 1),
+    ]
+
+
+def test_a_join_asks_before_it_resets_an_added_item_and_can_be_undone(console, computers):
     page = console.enter(computers, AGRO, "lodge")
     drop(page, {"invoice.csv": FILES["invoice.csv"]})
-    field(page, "goods.0.description").fill("Flour sieve")
+    page.get_by_role("button", name="Add an item").click()
+    field(page, "goods.1.description").fill("Flour sieve")
     upload(page, "#import", "packing.csv", FILES["packing.csv"])
+    expect(page.locator("[role=alert]")).to_contain_text("items that you have added or removed are reset")
     page.click("#join-files")
 
     page.click("#undo-file")
 
-    expect(field(page, "goods.0.description")).to_have_value("Flour sieve")
+    expect(field(page, "goods.1.description")).to_have_value("Flour sieve")
     expect(field(page, "goods.0.hs")).to_have_value("960400")
 
 

@@ -3,12 +3,12 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.console import confirm, give_reason
+from tests.support.browser.console import confirm, give_reason, lock_and_unlock
 from tests.support.browser.local_console import local_console
 from tests.support.harnesses.memory_post import CN, KZ
 from tests.support.lots.checks import verdict
 from tests.support.lots.lot import number
-from tests.support.lots.mishaps import HEALTH
+from tests.support.lots.mishaps import HEALTH, freeing_tasks
 
 
 @pytest.fixture
@@ -38,19 +38,40 @@ def test_the_task_shows_the_objection_and_frees_the_trucks(computers, console, c
     assert verdict(post, post.trip(ucr, "discharged")) == next_verdict
 
 
-def test_the_form_that_refuses_a_truck_asks_whether_the_lot_may_go_on(computers, console):
+def review_refusal(computers, console, state):
+    """Open the review of refusing one truck, which is in this state. Return the page, the export and both trucks."""
     post = console.post
     ucr = post.declare(90)
-    refused, other = post.trip(ucr, "handed_over"), post.trip(ucr, "discharged")
+    refused, other = post.trip(ucr, state), post.trip(ucr, "discharged")
     post.do("declaration.declare_import", CN, ucr, {"number": number(1)})
     post.do("declaration.assign_import", CN, ucr, {"number": number(1), "movements": [refused]})
     page = console.enter(computers, CN, f"declaration/{ucr}")
-
     page.locator("#trucks tr", has_text=post.movement(refused).vehicle.partition("/")[2]).get_by_text(
         "Refuse the goods"
     ).click()
     give_reason(page, "health")
     page.click("[data-review]")
+    return page, ucr, refused, other
+
+
+@pytest.mark.parametrize(("state", "is_in_doubt"), [("handed_over", True), ("discharged", False)])
+def test_a_review_announces_only_the_doubt_and_the_task_that_follow(computers, console, state, is_in_doubt):
+    page, ucr, _, other = review_refusal(computers, console, state)
+    page.check(".lot-question [value=wait]")
+    expect(page.locator(".prediction")).to_contain_text("Later trucks of the export")
+    shown = page.locator(".review").inner_text()
+
+    confirm(page)
+
+    assert verdict(console.post, other) == ("not_yet" if is_in_doubt else "yes")
+    assert bool(freeing_tasks(console.post, ucr)) == is_in_doubt
+    assert ("in doubt" in shown, "task" in shown) == (is_in_doubt, is_in_doubt)
+
+
+def test_the_form_that_refuses_a_truck_asks_whether_the_lot_may_go_on(computers, console):
+    page, _, refused, other = review_refusal(computers, console, "handed_over")
+    post = console.post
+
     expect(page.locator("[data-answer-lot]")).to_be_visible()
     expect(page.locator("[data-sign], .lot-question :checked")).to_have_count(0)
     page.locator("label.choice", has_text="The lot may go on").click()
@@ -69,12 +90,15 @@ def test_turning_a_truck_away_asks_about_its_lot_and_names_the_other_objections(
     ucr = post.declare(120)
     returned = post.trip(ucr, "at_border")
     post.do("end", KZ, returned, {"result": "returned", **HEALTH})
-    page = console.enter(computers, CN, f"sign/escort.refuse_handover/{post.trip(ucr, 'offered')}")
+    page = console.enter(computers, CN, f"sign/escort.refuse_handover/{post.trip(ucr, 'offered')}", pin="704913")
     give_reason(page, "health")
     page.click("[data-review]")
 
     expect(page.locator(".lot-question")).to_contain_text(returned)
     page.check(f".lot-question [value={answer}]")
+    lock_and_unlock(page, "704913")
+    page.click("[data-review]")
+    expect(page.locator(".lot-question :checked")).to_have_value(answer)
     page.click("[data-sign]")
 
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")

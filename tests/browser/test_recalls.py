@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
-from tests.support.browser.console import accessibility_faults, go
+from tests.support.browser.console import accessibility_faults, go, lock_and_unlock
 from tests.support.harnesses.demo_network import CN, KZ
 from tests.support.waiting import wait_until
 
@@ -40,6 +40,10 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
     expect(page.locator(".review")).not_to_contain_text("stops only their next movement")
     expect(page.locator("[name=suspend]")).not_to_be_checked()
     page.check("[name=hold]")
+    lock_and_unlock(page)
+    expect(page.get_by_label(trips[0].mrn)).to_be_checked()
+    press(page, "Recall the crossings")
+    expect(page.locator("[name=hold]")).to_be_checked()
     page.route("**/hold", lambda route: route.abort())
     page.route("**/v1/recalls/*among=*", lambda route: route.abort())
     with page.expect_event("requestfailed", lambda request: "among=" in request.url):
@@ -74,6 +78,7 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
     press(page, "Show the recall", "Choose all")
     expect(page.locator("main")).to_contain_text("were not reviewed: 1")
     page.get_by_label(trips[0].mrn).uncheck()
+    lock_and_unlock(page)
     press(page, "Clear the chosen")
     page.click("[data-sign]")
     expect(page.locator("#recalled")).to_contain_text("Still open: 1 of 3")

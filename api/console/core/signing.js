@@ -2,6 +2,7 @@
 // signatures have a low `s`. The TypeScript package (api/client/typescript) signs with this module too.
 
 import { concat, encode, fromBase64, fromHex, hex, randomBytes, sha256, toBase64Url, utf8 } from "./bytes.js";
+import { referenceOf } from "./request-id.js";
 
 /**
  * @typedef {object} SigningKey An unlocked key.
@@ -92,6 +93,7 @@ export function ledgerSubject(kind, subject) {
  * @param {string} subject
  */
 export function plainSubject(kind, subject) {
+  if (kind.split(".")[0] === "trip") return referenceOf(subject);
   if (kind.split(".")[0] !== "equipment") return subject;
   return subject.replace(/_([0-9A-F]{4})/g, (_, digits) => String.fromCharCode(Number.parseInt(digits, 16)));
 }

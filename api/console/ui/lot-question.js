@@ -2,7 +2,10 @@
 
 import { html } from "../core/html.js";
 import { pair, t } from "../core/i18n.js";
-import { useState } from "../vendor/hooks.js";
+import { useForm } from "./form.js";
+
+// The key under which a form, and so its draft, keeps the answers.
+const ANSWERS = "#lots";
 
 /**
  * @typedef {{ kind: string, mrn?: string | null, reason_code?: string | null }} Objection
@@ -19,10 +22,13 @@ export const objectionText = ({ kind, mrn, reason_code }, truck = mrn) =>
 /**
  * Return the questions to show, whether each has its answer, and the freeings to sign after the decision.
  * @param {Doubt[]} doubts of the latest trial
+ * @param {import("./form.js").FormState} [decision] the form that is being reviewed, if there is one
  */
-export function useLotQuestions(doubts) {
+export function useLotQuestions(doubts, decision) {
+  const withoutDraft = useForm();
+  const form = decision ?? withoutDraft;
   // An answer holds only for the objections that were on screen.
-  const [answers, setAnswers] = useState(/** @type {Record<string, string>} */ ({}));
+  const answers = form.get(ANSWERS) ?? {};
   const answerTo = (/** @type {Doubt} */ doubt) => answers[JSON.stringify(doubt)];
   const asked = doubts.filter(({ may_answer }) => may_answer);
   /** @param {Doubt} doubt */
@@ -31,7 +37,7 @@ export function useLotQuestions(doubts) {
     const choice = (answer) => html`
       <label class="choice">
         <input type="radio" name="lot ${doubt.ucr}" value=${answer} checked=${answerTo(doubt) === answer}
-          onChange=${() => setAnswers({ ...answers, [JSON.stringify(doubt)]: answer })} />
+          onChange=${() => form.set(ANSWERS, { ...answers, [JSON.stringify(doubt)]: answer })} />
         <span>${t(`lot.${answer}`)}<span class="hint">${t(`lot.${answer}.hint`)}</span></span>
       </label>
     `;

@@ -8,6 +8,7 @@ import { html } from "../core/html.js";
 import { hasWord, t } from "../core/i18n.js";
 import { documentNumber, participantLabel } from "../core/names.js";
 import { reasonText } from "../core/reasons.js";
+import { referenceOf } from "../core/request-id.js";
 import { thumbprint } from "../core/signing.js";
 import { authorityName, countryName, fieldName, postName } from "../core/terms.js";
 import { useContext, useEffect, useMemo } from "../vendor/hooks.js";
@@ -73,6 +74,7 @@ export function valueName(name, value, parent = "") {
   if (FREE_TEXT.has(name) || (parent && parent !== "findings" && name === "code")) return value;
   if (countryOf(value)) return authorityName(value);
   if (PARTICIPANT_FIELDS.test(name)) return participantLabel(value);
+  if (name === "request") return referenceOf(value);
   if (name === "replaces" && /^\w+\/[A-Z]{2}\//.test(value)) return documentNumber(value);
   if (COUNTRY_FIELDS.test(name) && /^[A-Z]{2}$/.test(value)) return countryName(value);
   if (/^(\w+_post|post|route)$/.test(name)) return postName(value);

@@ -78,6 +78,7 @@ function focusLotQuestion() {
  * @param {object} props
  * @param {string} props.action
  * @param {Statement[]} [props.statements] those to try
+ * @param {FormState} [props.form] whose draft keeps what is answered in the review
  * @param {() => Promise<boolean>} [props.mayProceed] a last check of the caller's own
  * @param {(freeings: Statement[]) => Promise<unknown>} props.onSign must sign those after the statements
  * @param {() => void} props.onBack
@@ -88,6 +89,7 @@ function focusLotQuestion() {
 export function Review({
   action,
   statements = [],
+  form,
   mayProceed,
   onSign,
   onBack,
@@ -101,7 +103,7 @@ export function Review({
   // A refresh that fails must not take away the question, and with it the officer's answer.
   const doubts = useRef(/** @type {import("./lot-question.js").Doubt[]} */ ([]));
   if (trial.results) doubts.current = trial.results.at(-1)?.doubts ?? [];
-  const lots = useLotQuestions(doubts.current);
+  const lots = useLotQuestions(doubts.current, form);
   const { run, busy, error } = useAction(async () => {
     const checks = await Promise.all([mayProceed?.() ?? true, trial.stillHolds(), isSafe()]);
     if (checks.every(Boolean)) await onSign(lots.freeings);
@@ -296,7 +298,7 @@ export function SignForm({
     };
     const reviewed = { ...statement, ...aids?.(statement) };
     return html`
-      <${Review} action=${reviewed.action ?? actionName(statement.kind)} statements=${stepsOf(statement)} danger=${danger} mayProceed=${mayProceed} onSign=${sign} onBack=${() => setStep({})}>
+      <${Review} action=${reviewed.action ?? actionName(statement.kind)} statements=${stepsOf(statement)} form=${form} danger=${danger} mayProceed=${mayProceed} onSign=${sign} onBack=${() => setStep({})}>
         <${StatementSummary} statement=${reviewed}>${review?.(statement)}<//>
       <//>
     `;

@@ -155,6 +155,14 @@ def sign(page: Page, until: str = "final") -> None:
     confirm(page, until)
 
 
+def lock_and_unlock(page: Page, pin: str = "") -> None:
+    """Lock the console, as it does by itself after a while, and unlock it again."""
+    page.evaluate("import('./core/session.js').then(({ lockDesk }) => lockDesk())")
+    if pin:
+        page.fill("[name=pin]", pin)
+    page.click("#unlock")
+
+
 def upload(page: Page, selector: str, name: str, data: bytes) -> None:
     page.set_input_files(selector, {"name": name, "mimeType": "application/octet-stream", "buffer": data})
 

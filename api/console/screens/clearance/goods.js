@@ -63,14 +63,16 @@ async function fetchContent({ ucr, content, content_statement: statement }, call
 /**
  * A declaration's content with its whole goods list, and with the sealed fields if this gateway opens them for the
  * user. The gateway logs every opening, so each version is asked for once.
- * @returns {{ content: any, isOpened?: boolean, refusal?: any }}
+ * @returns {{ content: any, isOpened?: boolean, isOpening?: boolean, refusal?: any }}
  */
 export function useContent(/** @type {Declaration} */ record, caller) {
   const { envelope_sha256: envelope, goods_list: list } = record.content;
   const key = envelope || list ? `content/${record.ucr}/${record.version}/${envelope}/${list?.sha256}` : null;
   const load = () => cached(`${key}/once`, () => fetchContent(record, caller), Infinity);
   const { data, error } = useData(key, { load, every_ms: RETRY_MS });
-  return data ?? { content: record.content, refusal: error };
+  if (data || error || !envelope || !mayOpen(caller)) return data ?? { content: record.content, refusal: error };
+  // Until the gateway has answered, nothing may be called confidential to this reader.
+  return { content: { ...record.content, envelope_sha256: null }, isOpening: true };
 }
 
 /**

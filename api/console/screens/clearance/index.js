@@ -125,7 +125,7 @@ function Decisions(/** @type {{ record: Declaration }} */ { record }) {
 
 function Body({ view, caller }) {
   const { record } = view;
-  const { content, isOpened, refusal } = useContent(record, caller);
+  const { content, isOpened, isOpening, refusal } = useContent(record, caller);
   useErasureCheck(record, caller, isOpened);
   const withdrawal = record.invalidation_requested;
   return html`
@@ -140,7 +140,7 @@ function Body({ view, caller }) {
       <${Summary} record=${record} content=${content} isOpened=${isOpened} />
       <${Card} id="goods" flush title=${t("declaration.goods")} count=${content.goods_list?.items ?? content.goods.length}>
         <${GoodsTable} content=${isOpened ? { ...content, envelope_sha256: null } : content} name=${record.ucr} />
-        ${isOpened && html`<p class="card-note">${t("declaration.opened")}</p>`}
+        ${(isOpened || isOpening) && html`<p class="card-note">${t(isOpened ? "declaration.opened" : "loading")}</p>`}
         ${refusal && html`<p class="card-note">${errorText(refusal)}</p>`}
       <//>
     <//>

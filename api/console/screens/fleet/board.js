@@ -150,15 +150,23 @@ export function Fleet({ query, caller }) {
   `;
 }
 
-export const preloadTrips = ({ query }) =>
-  preload(tripsSource({ ...timesOf(periodOf(query, HISTORY_DAYS)), post: chosenPost.value }));
+/** Return the gateway's filter for the trips that were planned in the address's period, or that ended in it. */
+function periodFilter(query) {
+  const period = periodOf(query, HISTORY_DAYS);
+  const { from: ended_from, to: ended_to, utc_offset_min } = period;
+  return query.ended ? { ended_from, ended_to, utc_offset_min } : timesOf(period);
+}
+
+export const preloadTrips = ({ query }) => preload(tripsSource({ ...periodFilter(query), post: chosenPost.value }));
 
 /** Printing is slow, so a long period is offered only as proof files. Both downloads have an index. */
-function Downloads({ period, post, trips, isFiltered }) {
+function Downloads({ period, filter, trips, isFiltered }) {
   const mrn = isFiltered ? trips.map((trip) => trip.mrn).join() : "";
   const save = (pdf) => async () => {
     const languages = { language: language.value, second: secondLanguage() };
-    const path = withQuery("v1/certificates", { ...timesOf(period), post, mrn, index: true, pdf, ...languages });
+    // No index has the day of ending, so the gateway must be told how far back to look.
+    const from_ms = filter.from_ms ?? Math.min(...trips.map((trip) => trip.planned_ms));
+    const path = withQuery("v1/certificates", { ...filter, from_ms, mrn, index: true, pdf, ...languages });
     saveBlob(await fetchFile(path, undefined, BUNDLE_TIMEOUT_MS), `certificates-${period.from}-${period.to}.zip`);
   };
   const isLong = trips.length > MAX_BUNDLED_PDFS;
@@ -173,17 +181,27 @@ function Downloads({ period, post, trips, isFiltered }) {
   `;
 }
 
+/** The day of ending takes a scan of all the caller's earlier trips, so it is offered only to firms. */
+const DayChoice = ({ ended = "" }) => html`
+  <select name="ended" aria-label=${t("period")} value=${ended} onChange=${({ target }) => setQuery({ ended: target.value })}>
+    <option value="">${t("trips.by_planning")}</option>
+    <option value="1">${t("trips.by_ending")}</option>
+  </select>
+`;
+
 export function Trips({ query, caller }) {
   const period = periodOf(query, HISTORY_DAYS);
-  const times = timesOf(period);
-  const filter = { ...times, post: usePost() };
+  const filter = { ...periodFilter(query), post: usePost() };
   const onlyWarnings = Boolean(query.attention);
-  const result = useSource(tripsSource(filter, onlyWarnings), onlyWarnings ? VERDICTS_REFRESH_MS : 30_000);
+  const result = useSource(
+    tripsSource(filter, onlyWarnings),
+    onlyWarnings || query.ended ? VERDICTS_REFRESH_MS : 30_000,
+  );
   const isWanted = (trip) => matches(trip, query.q ?? "") && (!onlyWarnings || trip.verdict.needs_attention);
   const loadAll = async () => (await getAll("v1/trips", "trips", filter)).filter(isWanted);
   const shown = result.data?.filter(isWanted) ?? [];
   const isFiltered = onlyWarnings || Boolean(query.q);
-  const action = html`<${PostPicker} /><${Downloads} period=${period} post=${filter.post} trips=${shown} isFiltered=${isFiltered} />`;
+  const action = html`<${PostPicker} /><${Downloads} period=${period} filter=${filter} trips=${shown} isFiltered=${isFiltered} />`;
   const list = (trips) => {
     const rows = trips.filter(isWanted);
     const { vehicle, mrn, request, planned, way, status, carrier, mass } = tripColumns();
@@ -193,6 +211,7 @@ export function Trips({ query, caller }) {
       { ...vehicle, total: t("table.total") },
       mrn,
       planned,
+      Boolean(query.ended) && { title: t("trips.ended"), type: "time", value: (trip) => trip.since_ms },
       way,
       status,
       {
@@ -215,8 +234,9 @@ export function Trips({ query, caller }) {
     `;
   };
   return html`
-    <${Page} title=${t("trips.title")} subtitle=${t("trips.about")} actions=${action}>
+    <${Page} title=${t("trips.title")} subtitle=${t(query.ended ? "trips.about.ended" : "trips.about")} actions=${action}>
       <div class="filters">
+        ${!caller.seesAll && html`<${DayChoice} ended=${query.ended} />`}
         <${PeriodPicker} period=${period} />
         <${TripFilter} text=${query.q} />
         <select name="attention" aria-label=${t("verdicts.title")} value=${query.attention ?? ""} onChange=${({ target }) => setQuery({ attention: target.value })}>

@@ -130,11 +130,9 @@ function typedHead(values, initial) {
 function keepsTypedCells(before, after) {
   const { goods: read = [], ...totals } = before.fromFile?.goods ?? {};
   const { goods: items, ...present } = goodsOf(before.content);
-  const isKept = (item, at) =>
-    Object.entries(item).every(
-      ([name, value]) => isSame(value, read[at][name]) || isSame(value, after.content.goods[at]?.[name]),
-    );
-  return read.length === items.length && isSame(totals, present) && items.every(isKept);
+  const isKept = (now, was, later) => isEmpty(changedMembers(changedMembers(now, was), later ?? {}));
+  const isItemKept = (item, at) => isKept(item, read[at], after.content.goods[at]);
+  return read.length === items.length && isKept(present, totals, after.content) && items.every(isItemKept);
 }
 
 /**
@@ -163,18 +161,34 @@ export function replacedEntries(before, after, initial) {
   ];
 }
 
-/** Return the values with the cells that their files leave empty, and that were typed in `before` for the same item. */
+const changedMembers = (now, read) =>
+  Object.fromEntries(Object.entries(now).filter(([name, value]) => !isSame(value, read[name])));
+
+/** Return the values of joined files, with what was typed in `before` over the earlier files' head and items. */
 export function withTypedCells(values, before) {
-  const onlyMatch = (items, { description }) => {
-    const matches = items?.filter((each) => description && each.description === description);
-    return matches?.length === 1 ? matches[0] : {};
+  const { goods: read = [], ...readTotals } = before.fromFile?.goods ?? {};
+  const { goods: rows, documents: _documents, ...head } = before.content;
+  const isSameLine = (row, at) =>
+    ["description", "value"].some((name) => read[at][name] && isSame(row[name], read[at][name]));
+  const hasSameLines = rows.length === read.length && rows.every(isSameLine);
+  const onlyIndex = (items, { description }) => {
+    const isMatch = (each) => description && each.description === description;
+    return items.filter(isMatch).length === 1 ? items.findIndex(isMatch) : -1;
   };
-  const completed = (item) => {
-    const read = onlyMatch(before.fromFile?.goods?.goods, item);
-    const cells = Object.entries(onlyMatch(before.content.goods, item));
-    return { ...Object.fromEntries(cells.filter(([name, value]) => !isSame(value, read[name]))), ...item };
+  const completed = (item, at) => {
+    const line = read[at]?.description === item.description ? at : onlyIndex(read, item);
+    const row = rows[hasSameLines && line >= 0 ? line : onlyIndex(rows, item)];
+    return { ...item, ...changedMembers(row ?? {}, read[line] ?? {}) };
   };
-  return { ...values, content: { ...values.content, goods: values.content.goods.map(completed) } };
+  const typed = changedMembers(head, { ...before.fromFile?.read.content, ...readTotals });
+  const content = { ...values.content, ...typed, goods: values.content.goods.map(completed) };
+  // A mass or a count that was the items' sum stays their sum.
+  const [old, ofFiles, now] = [before, values, { ...values, content }].map(sumsOfItems);
+  for (const name of ["gross_mass_g", "net_mass_g", "packages"]) {
+    const wasSum = name in typed ? typed[name] === old[name] : content[name] === ofFiles[name];
+    if (wasSum && content[name] !== undefined) content[name] = now[name] ?? content[name];
+  }
+  return { ...values, content, currency: currencyOf(content) };
 }
 
 /** Remove what a file has filled in, and keep what was typed. If it is only read again, attached documents stay. */

@@ -39,6 +39,7 @@ function FurtherFiles({ earlier, dropped, onFiles, onCancel }) {
   const mayJoin = earlier.length > 0 && joined.length > dropped.length && areOneConsignment(joined);
   return html`
     <${Notice} tone="warning" role="alert" title=${t("lodge.further", { name: namesOf(dropped) })}>
+      ${mayJoin && html`<p>${t("lodge.further.typed")}</p>`}
       <div class="actions">
         ${mayJoin && html`<${Button} small variant="primary" id="join-files" onClick=${() => onFiles({ files: joined, isJoined: true })}>${t("lodge.further.join", { name: namesOf(earlier) })}<//>`}
         <${Button} small id="replace-files" onClick=${() => onFiles({ files: dropped })}>${t("lodge.further.replace")}<//>

@@ -120,6 +120,8 @@ export function obstacleText({ kind, subject, summary, recognition_by = "", vers
       ? t("movement.awaits_recognition", values)
       : t("movement.awaits_recognition_to_cross", values);
   }
+  const [, thing, name] = (kind === "in_use" && subject?.match(/^(truck|vehicle|container|seal)\/(.+)/)) || [];
+  if (thing) return t("movement.in_use", { what: t(`field.${thing}`), name });
   const what = findingText({ kind, subject });
   return kind === "document" && summary ? `${what} (${findingValue({ kind }, summary)})` : what;
 }

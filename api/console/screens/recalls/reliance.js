@@ -45,16 +45,17 @@ function groundsText({ grounds }) {
   return [...new Set(grounds.map(text))].join("; ");
 }
 
-function RecallReview({ list, rows, leftOut, reason, starting, recall, onSigned, onBack }) {
-  const form = useForm({ suspend: !recall && starting.suspension === "advised" });
+function RecallReview({ form, list, rows, leftOut, reason, starting, recall, onBack }) {
+  const maySuspend = !recall && starting.suspension !== "impossible";
   const opening = useRef(null);
   const underWay = rows.filter((row) => row.under_way);
   const gone = underWay.filter((row) => row.left_side === starting.side);
   const signAll = async (onProgress) => {
-    const hold = Boolean(form.get("hold"));
-    const id = recall?.id ?? (await openRecall({ ...list, hold }, reason, form.get("suspend"), opening));
+    // A draft may have a tick that is no longer offered.
+    const hold = underWay.length > 0 && Boolean(form.get("hold"));
+    const id = recall?.id ?? (await openRecall({ ...list, hold }, reason, maySuspend && form.get("suspend"), opening));
     await takeStep(id, { step: recall ? "resume" : "start", hold }, list.chosen, onProgress);
-    await onSigned();
+    await form.discard();
     navigate(href("recall", id));
   };
   const holding = recall?.list.hold
@@ -76,13 +77,16 @@ function RecallReview({ list, rows, leftOut, reason, starting, recall, onSigned,
       ${list.incomplete && html`<${Incomplete} />`}
       <${Notice} tone="warning">${t("recall.effect")}<//>
       ${underWay.length > 0 && holding}
-      ${!recall && starting.suspension !== "impossible" && html`<${CheckboxField} form=${form} name="suspend" label=${t("recall.suspend")} hint=${t("recall.suspend.hint")} />`}
+      ${maySuspend && html`<${CheckboxField} form=${form} name="suspend" label=${t("recall.suspend")} hint=${t("recall.suspend.hint")} />`}
     <//>
   `;
 }
 
 function Choice({ scope, reliance: { crossings, incomplete, starting }, recall, caller }) {
-  const form = useForm({}, `registry.note/${scope.signer}/${withQuery(recall?.id ?? "recall", scope)}`);
+  const form = useForm(
+    { suspend: starting.suspension === "advised" },
+    `registry.note/${scope.signer}/${withQuery(recall?.id ?? "recall", scope)}`,
+  );
   // The review keeps its own rows, so that a refresh cannot change what is signed.
   const [reviewed, setReviewed] = useState(/** @type {any} */ (null));
   const recalled = new Set(mrnsOf(recall?.crossings ?? []));
@@ -90,7 +94,7 @@ function Choice({ scope, reliance: { crossings, incomplete, starting }, recall, 
   const rows = crossings.filter(({ mrn }) => !recalled.has(mrn));
   const { chosen, column, buttons } = choiceOf(form, rows, (row) => isUnconfirmed(row) && !leftOut.has(row.mrn));
   if (reviewed)
-    return html`<${RecallReview} ...${reviewed} starting=${starting} recall=${recall} onSigned=${() => form.discard()} onBack=${() => setReviewed(null)} />`;
+    return html`<${RecallReview} ...${reviewed} starting=${starting} recall=${recall} form=${form} onBack=${() => setReviewed(null)} />`;
   const isOwn = !recall || (recall.open && recall.authority === caller.authority);
   const mayRecall = caller.isOfficer && isOwn && rows.length > 0;
   const review = ({ reason }) => {

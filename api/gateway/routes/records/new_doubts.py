@@ -17,7 +17,7 @@ from comity._contracts.declaration.objections import can_free_trucks, load_freei
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, load_movement
-from comity._contracts.escort_views.objections import open_objections
+from comity._contracts.escort_views.objections import open_objections, review_objections
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.signing_warnings import IN_DOUBT
@@ -25,6 +25,7 @@ from comity._contracts.queries.trial import Prediction, predict
 from comity._ledger.statement import Statement
 
 # The console translates each clause.
+CROSSED_IN_DOUBT = "a truck that has crossed would be in doubt too, and the importing side would have a task to free it"
 TECHNICAL_REASON = (
     "a technical reason such as a data error or a vehicle fault would raise no doubt; choose one only if it is true"
 )
@@ -36,6 +37,7 @@ class Doubt(Model):
     ucr: str
     objections: int = Field(description="How many it would then have. A freeing repeats this number.")
     others: list[OpenObjection] = Field(description="Those that are open already. A freeing answers them too.")
+    waiting: list[str] = Field(description="The trucks that have crossed, and that its task would then ask to free.")
     may_answer: bool = Field(description="It is a lot, and the caller's side decides whether it may go on.")
 
 
@@ -64,7 +66,12 @@ async def doubts_of(
     if not doubts:
         return {}
     is_harmless = await evaluate_on_snapshot(gateway, partial(run, _with_technical_reasons(statements))) == []
-    return {"doubts": doubts, "doubt_warnings": [IN_DOUBT, TECHNICAL_REASON] if is_harmless else [IN_DOUBT]}
+    warnings = {
+        IN_DOUBT: True,
+        CROSSED_IN_DOUBT: any(each["waiting"] for each in doubts),
+        TECHNICAL_REASON: is_harmless,
+    }
+    return {"doubts": doubts, "doubt_warnings": [text for text, applies in warnings.items() if applies]}
 
 
 def _new_doubts(before: WorkingSet, authority: str, after: WorkingSet, record: Any) -> list[dict[str, Any]]:
@@ -79,7 +86,10 @@ def _new_doubts(before: WorkingSet, authority: str, after: WorkingSet, record: A
         if export and total > load_objections(before, ucr).total and not load_freeing(after, ucr).has_closed(total):
             others = [described(each) for each in open_objections(export, before)]
             may_answer = export.partner == authority and is_lot(export) and can_free_trucks(after)
-            doubts.append({"ucr": ucr, "objections": total, "others": others, "may_answer": may_answer})
+            waiting = review_objections(load_declaration(after, ucr) or export, after).waiting
+            doubts.append(
+                {"ucr": ucr, "objections": total, "others": others, "waiting": waiting, "may_answer": may_answer}
+            )
     return doubts
 
 
