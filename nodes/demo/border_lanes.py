@@ -14,8 +14,6 @@ from comity._api.bridge.lane.core.rules import LaneRules, SideExit
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_message
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.bridge.lane.shell.status import StatusReporter
-from comity._api.client.http import AsyncClient, RejectedStatement, Retry, TokenSigner
-from comity._api.client.onboard import OnboardDevice
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
@@ -26,6 +24,7 @@ from comity._nodes.demo.lane_photos import lane_photo
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.traffic import DIFFERS, DISPUTED_MASS_SHARE, MISREAD_AT, POLL_S, TrafficGenerator, Trip
 from comity._nodes.setup.provisioning.node_folders import write_new
+from comity.client import AsyncClient, OnboardDevice, RejectedStatement, Retry, TokenSigner
 
 _SIGNS: Final = {"Exit": ("reach_border", "offer"), "Entry": ("accept",)}
 _DEVICES: Final = ("front", "second", "rear", "seals", "curtain", "weighbridge", "barrier", "side_exit", "trigger")

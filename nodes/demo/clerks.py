@@ -9,7 +9,6 @@ import time
 from collections.abc import Mapping
 from typing import Any, Final
 
-from comity._api.client.http import AsyncClient, ClientError
 from comity._api.protocol.payload_fields import decision_subject
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement
@@ -18,6 +17,7 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.kernel.trip_references import reference_of
 from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.traffic import OF_TRAFFIC, POLL_S, TrafficGenerator, Trip
+from comity.client import AsyncClient, ClientError
 
 STEP_S: Final = 5.0
 _EVENTS: Final = ("register", "accept", "release", "accept_amendment", "recognise")

@@ -10,8 +10,6 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from comity._api.client.errors import ClientError, RejectedStatement
-from comity._api.client.sdk.blocking_connection import Connection, connect
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.kinds import BY_AGENCY
@@ -26,6 +24,7 @@ from comity._nodes.demo.contexts import first_of_each_role
 from comity._nodes.demo.founding import found_network, pilot_scenario
 from comity._nodes.setup.provisioning.node_folders import write_new
 from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements
+from comity.client import ClientError, Connection, RejectedStatement, connect
 
 # Only a trial has this file, so the registrars of a real network cannot be made to grant every request by mistake.
 _SIDES = "trial.cbor"

@@ -3,7 +3,7 @@
 A device signs when something happens, even if no server is reachable. It sends its statements about one subject in
 order, keeps each until it is final, and never signs the same fact twice.
 
-`api.client.onboard` does that work, as on a real device. This module adds retry timing, waiting for results, and
+`OnboardDevice` does that work, as on a real device. This module adds retry timing, waiting for results, and
 reporting.
 """
 
@@ -14,15 +14,13 @@ from collections.abc import Awaitable, Callable, Mapping
 from pathlib import Path
 from typing import Final
 
-from comity._api.client.exchange import ClientError, RejectedStatement
-from comity._api.client.onboard import OnboardDevice
-from comity._api.client.sender.rounds import SendResult
 from comity._api.runtime.backoff import Backoff
 from comity._contracts.escort.telemetry import Fix
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.cbor import Encodable
 from comity._ledger.statement import Statement, parse_statement
 from comity._nodes.demo.delivery import PermanentFailure, Receipt, StatementDelivery, StatementSender, TemporaryFailure
+from comity.client import ClientError, OnboardDevice, RejectedStatement
 
 RETRY_FIRST_S: Final = 0.25
 RETRY_MAX_S: Final = 3.0
@@ -225,7 +223,7 @@ class Device:
     async def _send_batches(self) -> None:
         backoff = Backoff(RETRY_FIRST_S, RETRY_MAX_S)
         while self._onboard.batches_waiting:
-            sent: SendResult = await self._onboard.send_batches_async(self._link)
+            sent = await self._onboard.send_batches_async(self._link)
             if sent.last_error is not None:
                 await self._pause(sent.last_error, backoff.next_s())
 

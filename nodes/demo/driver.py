@@ -5,8 +5,8 @@ from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import Any
 
-from comity._api.client.errors import RejectedStatement
 from comity._nodes.demo.authoring.ordinary_steps import STEPS, Load
+from comity.client import RejectedStatement
 
 
 class TripEnded(Exception):

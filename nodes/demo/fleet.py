@@ -6,13 +6,13 @@ from contextlib import ExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
-from comity._api.client.http import ClientError
 from comity._ledger.statement import Statement
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import Receipt
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.position_reporters import ReceiptOf, ReportingTruck
 from comity._nodes.demo.steps import format_count, require
+from comity.client import ClientError
 
 if TYPE_CHECKING:
     from comity._nodes.demo.bridged_trucks import RunningBridge

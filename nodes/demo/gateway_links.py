@@ -8,15 +8,10 @@ import asyncio
 from collections.abc import Callable
 from typing import Final
 
-from comity._api.client.grpc import DeviceClient
-from comity._api.client.http import (
-    AsyncClient,
-    ClientError,
-    RejectedStatement,
-)
 from comity._api.client.sender.verdicts import Handling, classify
 from comity._ledger.statement import Statement
 from comity._nodes.demo.delivery import PermanentFailure, Receipt, TemporaryFailure
+from comity.client import AsyncClient, ClientError, DeviceClient, RejectedStatement
 
 FINAL_TIMEOUT_MS: Final = 10_000
 RETRY_AFTER_S: Final = 0.5

@@ -10,7 +10,6 @@ import random
 from collections.abc import Mapping
 from typing import Any, Final
 
-from comity._api.client.http import RejectedStatement
 from comity._contracts.catalogue import read_record
 from comity._contracts.execute import BlockExecution, genesis_state
 from comity._contracts.kernel.outcome import Outcome
@@ -23,6 +22,7 @@ from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.pictures import picture
 from comity._nodes.demo.practice_lot import carry_lot, declare_lot, lots_of
 from comity._nodes.demo.traffic import BROKEN, DIFFERS, TARE_G, TrafficGenerator, TrafficTiming, Trip
+from comity.client import RejectedStatement
 
 DAY_S: Final = 86_400
 _SEED: Final = 2025

@@ -5,11 +5,11 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
-from comity._api.client.http import AsyncClient, NotFound
 from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.kernel.machine import OFFICER
 from comity._nodes.demo.authoring.scenario import Authority, Goods, Participant, Scenario
 from comity._nodes.demo.traffic import TARE_G, TrafficGenerator, trucks_in_turn
+from comity.client import AsyncClient, NotFound
 
 # By the country in which they load: the tractor, its trailer, and whether it has a driver.
 _TRUCKS: Final = {

@@ -9,7 +9,6 @@ from typing import Any, Final
 
 import httpx
 
-from comity._api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity._api.runtime.http_clients import local_client
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.tlog.checkpoint import parse_checkpoint
@@ -20,6 +19,7 @@ from comity._nodes.demo.gateway_links import SENT_AT_ONCE_MAX
 from comity._nodes.demo.processes import NodeProcess, NodeProcesses, Port, comity_command
 from comity._nodes.demo.steps import CheckFailed
 from comity._nodes.setup.provisioning.rehearsal_network import Network
+from comity.client import AsyncClient, ClientError, Retry, TokenSigner
 
 READY_TIMEOUT_S: Final = 60.0
 READY_POLL_S: Final = 0.1

@@ -10,8 +10,6 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
-from comity._api.client.http import AsyncClient, NotCopied, NotFound
-from comity._api.client.sdk.connection import AsyncConnection, connect_async
 from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.paths import exists
@@ -20,6 +18,7 @@ from comity._nodes.demo.customs_numbers import declaration_number
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.steps import CheckFailed, require
 from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements
+from comity.client import AsyncClient, AsyncConnection, NotCopied, NotFound, connect_async
 
 _PATIENCE_S: Final = 60.0
 _POLL_S: Final = 0.2

@@ -8,9 +8,9 @@ from typing import Any, cast
 from rich.table import Table
 from rich.text import Text
 
-from comity._api.client.http import StatementRecord
 from comity._api.documents.certificates.translations import payload_details
 from comity._nodes.demo.delivery import StatementDelivery
+from comity.client import StatementRecord
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,7 +20,6 @@ from itertools import zip_longest
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
-from comity._api.client.http import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.kernel.trip_references import request_id
 from comity._nodes.demo.authoring.custom_stories import recognition_of
@@ -32,6 +31,7 @@ from comity._nodes.demo.customs_numbers import declaration_number, movement_numb
 from comity._nodes.demo.driver import Driver, TripEnded
 from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.pictures import picture
+from comity.client import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 
 if TYPE_CHECKING:
     from comity._nodes.demo.bridged_trucks import TruckStatePublisher

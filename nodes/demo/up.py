@@ -18,7 +18,6 @@ from typing import Any, Final, cast
 
 from rich.console import Console
 
-from comity._api.client.http import AsyncClient, ClientError, RejectedStatement
 from comity._api.documents.attachments.kinds import ENVELOPE, PHOTO
 from comity._api.protocol.required_versions import refusal_text, versions_in_force
 from comity._contracts.corridors.in_force import corridor_of
@@ -59,6 +58,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import (
     document_statements,
     load_network,
 )
+from comity.client import AsyncClient, ClientError, RejectedStatement
 
 ENROL_EVERY_S: Final = 0.3
 VISITOR_KEY_MS: Final = 7 * 86_400_000

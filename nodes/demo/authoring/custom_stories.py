@@ -53,7 +53,7 @@ from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import SCHEMAS
 from comity._ledger.algorithms import EDDSA, PrivateKey
-from comity._nodes.demo.authoring.ordinary_steps import STEPS, Load, lodging_of, plan_of
+from comity._nodes.demo.authoring.ordinary_steps import STEPS, Load, events_from, lodging_of, plan_of
 from comity._nodes.demo.authoring.scenario import (
     Authority,
     Crossing,
@@ -76,10 +76,10 @@ from comity._nodes.demo.authoring.story import (
 )
 
 SHORTHANDS: Final = {
-    "depart": ("plan", "load", "seal", "start"),
+    "depart": ("plan", *events_from("planned", until="started")),
     "border": ("reach_border truck", "reach_border gate"),
-    "hand_over": ("offer", "accept"),
-    "finish": ("arrive", "unload", "clear"),
+    "hand_over": events_from("at_border", until="handed_over"),
+    "finish": (*events_from("handed_over"), "clear"),
 }
 # The default signer of each event.
 DEFAULT_SIGNERS: Final = {

@@ -1,11 +1,12 @@
-"""The ordinary steps of a crossing: their order, their signers and their payloads.
+"""How a simulated truck crosses: the order of the ordinary steps, their signers and their payloads.
 
-`driver` takes them on a running network. A scenario file is checked before any server runs, so `custom_stories` writes
-them into its script.
+`driver` takes them on a running network. A scenario file is checked before any server runs, so `script` writes them
+down first. Neither has a list of its own.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import dropwhile, takewhile
 from typing import Any, Final, NamedTuple
 
 from comity._nodes.demo.authoring.scenario import Declaration, Route, Scenario, Truck
@@ -30,6 +31,12 @@ STEPS: Final = {
     "arrive": Step("handed_over", "partner gate"),
     "unload": Step("arrived", "partner system"),
 }
+
+
+def events_from(state: str, until: str = "") -> tuple[str, ...]:
+    """Return the events that lead from one state to another, or to the end of the trip."""
+    onward = dropwhile(lambda event: STEPS[event].from_state != state, STEPS)
+    return tuple(takewhile(lambda event: STEPS[event].from_state != until, onward))
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,6 @@ from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 from typing import Any
 
-from comity._api.client.errors import NotCopied
 from comity._contracts.escort.telemetry import check_batch
 from comity._ledger.paths import matching
 from comity._nodes.demo.checks.archive import run_comity, run_together
@@ -20,6 +19,7 @@ from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.script_player import ScriptPlayer
 from comity._nodes.demo.steps import require
 from comity._nodes.setup.provisioning.rehearsal_network import Network
+from comity.client import NotCopied
 
 COPY_TIMEOUT_S = 60.0
 COPY_POLL_S = 0.2

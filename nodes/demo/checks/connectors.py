@@ -9,7 +9,6 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any, Final
 
-from comity._api.client.responses import Event
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import Receipt, StatementDelivery
@@ -17,6 +16,7 @@ from comity._nodes.demo.national_systems import ChineseSystem, KazakhSystem, Nat
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.processes import NodeProcess, NodeProcesses, comity_command
 from comity._nodes.demo.steps import require
+from comity.client import Event
 
 _EXPORTS_PER_SIDE: Final = 5
 _KILLS_PER_SIDE: Final = 3

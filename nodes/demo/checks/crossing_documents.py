@@ -12,7 +12,6 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Final
 
-from comity._api.client.http import AsyncClient, ClientError, TokenSigner
 from comity._contracts.proofs.file_verifier import Context, Verification, verify_file
 from comity._ledger.paths import exists, matching
 from comity._nodes.demo.authoring.lots import id_of
@@ -23,6 +22,7 @@ from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.script_player import ScriptPlayer
 from comity._nodes.demo.steps import CheckFailed, require
 from comity._nodes.setup.provisioning.rehearsal_network import Network
+from comity.client import AsyncClient, ClientError, TokenSigner
 
 POLL_S: Final = 0.05
 # Generous, so that the first truck departs in time even on a heavily loaded machine.

@@ -4,12 +4,12 @@ import asyncio
 from collections.abc import Iterable
 from typing import Any
 
-from comity._api.client.http import AsyncClient
 from comity._contracts.queries import dwell
 from comity._nodes.demo.checks.archive import archive_size, run_comity
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.steps import CheckFailed, format_count, require
+from comity.client import AsyncClient
 
 
 async def check_lookups(run: DemoRun, running: RunningNetwork) -> None:

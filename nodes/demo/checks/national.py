@@ -14,8 +14,6 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from comity._api.client.errors import NotCopied, ProblemError
-from comity._api.client.http import AsyncClient, TokenSigner
 from comity._api.documents.attachments.documents import Document
 from comity._api.documents.formats import registry
 from comity._api.documents.formats.errors import require as require_library
@@ -33,6 +31,7 @@ from comity._nodes.demo.delivery import Receipt, StatementDelivery
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.script_player import ScriptPlayer
 from comity._nodes.demo.steps import CheckFailed, format_count, require
+from comity.client import AsyncClient, NotCopied, ProblemError, TokenSigner
 
 _SHORT_NAMES: Final = {"eaeu-r055": "R.055", "cn-decmessage": "DecMessage"}
 

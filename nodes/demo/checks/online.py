@@ -8,8 +8,6 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from typing import Any, Final
 
-from comity._api.client.grpc import DeviceClient
-from comity._api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
@@ -38,6 +36,7 @@ from comity._nodes.demo.shift_log import shift_log
 from comity._nodes.demo.steps import CheckFailed, format_count, require
 from comity._nodes.demo.timeline import timeline_entry
 from comity._nodes.setup.provisioning.rehearsal_network import Network
+from comity.client import AsyncClient, ClientError, DeviceClient, Retry, TokenSigner
 
 PARALLEL_REQUESTS: Final = 8
 # The events whose proofs are saved for each crossing: the handover and the end.

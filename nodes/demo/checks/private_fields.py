@@ -9,7 +9,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final, cast
 
-from comity._api.client.http import Client, TokenSigner
 from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE
@@ -24,6 +23,7 @@ from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.script_player import ScriptPlayer
 from comity._nodes.demo.steps import format_count, require
 from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements
+from comity.client import Client, TokenSigner
 
 PRIVATE_FIELDS: Final = ("consignee", "consignor")
 LODGE: Final = "declaration.lodge"

@@ -5,7 +5,6 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from comity._api.client.http import AsyncClient, NotFound, RejectedStatement, TokenSigner
 from comity._contracts.kernel.trip_references import request_id
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.statement import sign_statement
@@ -13,6 +12,7 @@ from comity._nodes.demo.authoring.scenario import Crossing, Scenario
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.steps import CheckFailed, format_count
+from comity.client import AsyncClient, NotFound, RejectedStatement, TokenSigner
 
 _ORDER = {"vehicle": "KZ/000ABC18", "manned": True, "empty": True}
 

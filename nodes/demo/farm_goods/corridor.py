@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
-from comity._api.client.http import RejectedStatement
 from comity._nodes.demo.authoring.custom_stories import ordinary_recognition
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.farm_goods.freight import (
@@ -19,6 +18,7 @@ from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.sdk_driver import SdkDriver
 from comity._nodes.demo.steps import CheckFailed, require
+from comity.client import RejectedStatement
 
 FIRST_VERSION: Final = {"version": 1}
 

@@ -4,7 +4,6 @@ import datetime
 from importlib.resources import files
 from typing import Final
 
-from comity._api.client.http import NotFound
 from comity._nodes.demo.farm_goods.corridor import FIRST_VERSION, Corridor
 from comity._nodes.demo.farm_goods.freight import (
     BEEF,
@@ -34,6 +33,7 @@ from comity._nodes.demo.farm_goods.freight import (
 )
 from comity._nodes.demo.participants import eventually
 from comity._nodes.demo.steps import CheckFailed, require
+from comity.client import NotFound
 
 _SAMPLES: Final = files("comity._nodes.demo") / "scenarios"
 

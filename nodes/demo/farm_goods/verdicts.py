@@ -10,7 +10,6 @@ from functools import partial
 from importlib.util import find_spec
 from typing import Final
 
-from comity._api.client.http import NotFound
 from comity._ledger.paths import matching
 from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.checks.crossing_documents import PRINTED_BY
@@ -28,6 +27,7 @@ from comity._nodes.demo.farm_goods.freight import (
 )
 from comity._nodes.demo.participants import eventually
 from comity._nodes.demo.steps import require
+from comity.client import NotFound
 
 BANK: Final = "bank"
 _PARTIES: Final = (KZ_OFFICER, CN_OFFICER, *CARRIERS, *DECLARANTS)

@@ -11,6 +11,7 @@ from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.parameters import encode_parameter, parameter_key
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.statement import sign_statement
+from comity._nodes.demo.authoring.ordinary_steps import STEPS
 from comity._nodes.demo.authoring.scaling import with_crossings
 from comity._nodes.demo.authoring.scenario import SHIPPED, Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
@@ -152,3 +153,11 @@ def test_of_a_valid_statement_only_the_copy_for_this_ledger_is_accepted() -> Non
         replaying.play(story)
     assert {kind.partition(".")[0] for kind in replaying.outcomes} >= set(COUNTED)
     assert set().union(*replaying.outcomes.values()) == {(ACCEPTED, "bound_to_other_ledger", "ledger_binding_required")}
+
+
+def test_a_standard_crossing_takes_the_steps_of_the_live_driver() -> None:
+    scenario = load_scenario(shipped_scenario())
+    for crossing, story in zip(scenario.crossings, write_script(scenario).crossings, strict=True):
+        events = [step.kind.removeprefix("escort.") for step in story.steps]
+        # The truck and the gate both report the border.
+        assert list(dict.fromkeys(event for event in events if event in STEPS)) == list(STEPS), crossing.mrn
