@@ -15,6 +15,7 @@ from comity._contracts.declaration.import_coverage import (
     releases_of,
     stated_mass_g,
 )
+from comity._contracts.declaration.last_record import once_for_last_record
 from comity._contracts.declaration.open_refusals import may_refuse
 from comity._contracts.declaration.procedure_marks import is_return
 from comity._contracts.declaration.record import Declaration, load_declaration, number_key
@@ -34,8 +35,13 @@ class ImportConflict(NamedTuple):
     seen: str | int
 
 
-def import_conflicts(record: Declaration) -> Iterator[ImportConflict]:
-    """Yield each contradiction. Two countries may fairly differ within a chapter."""
+@once_for_last_record
+def import_conflicts(record: Declaration) -> tuple[ImportConflict, ...]:
+    """Return each contradiction. Two countries may fairly differ within a chapter."""
+    return tuple(_conflicts(record))
+
+
+def _conflicts(record: Declaration) -> Iterator[ImportConflict]:
     content = record.content
     exported_codes = [*(item.hs for item in content.goods), *(content.listed.hs if content.listed else ())]
     chapters = {code[:CHAPTER_DIGITS] for code in exported_codes}

@@ -35,6 +35,7 @@ from typing import Any, NamedTuple
 from comity._contracts.declaration.export_trucks import is_far_beyond, shipped_g, truck_count
 from comity._contracts.declaration.import_coverage import imported_items
 from comity._contracts.declaration.import_procedures import counted_imports
+from comity._contracts.declaration.last_record import once_for_last_record
 from comity._contracts.declaration.net_mass import net_masses, states_net_mass
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import ACCEPTED, CLEARED, NONE, RELEASED, UNDER_CONTROL, Declaration
@@ -178,7 +179,8 @@ def import_items(figures: Mapping[str, Any] | None) -> list[tuple[str, int]] | N
     return items if items and all(mass_g for _, mass_g in items) else None
 
 
-def _imported_masses(record: Declaration) -> Counter[str]:
+@once_for_last_record
+def _imported_masses(record: Declaration) -> Mapping[str, int]:
     """Return the importer's grams by heading; none if either side omits a mass, which would look like a difference."""
     masses = Counter[str]()
     if not record.imports or not states_net_mass(record.content):

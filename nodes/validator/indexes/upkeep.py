@@ -13,6 +13,8 @@ from comity._nodes.validator.indexes.state_lists import SLICE_RECORDS, WAITING_M
 # Without a reader, this many deferred keys are listed in each interval: several times what a busy post changes.
 _UNREAD_RECORDS = 16
 _UNREAD_INTERVAL_S = 1.0
+# More new entries than that in an interval are a load. Nothing is listed unasked until it has been over for this long.
+_LOAD_OVER_S = 5.0
 # After listing, readers wait this many times as long as it took, up to that interval. Blocks keep the processor.
 _REST_FACTOR = 4
 # Listing a key for the work list alone costs a fraction, and its reader waits for a block between any two slices.
@@ -60,16 +62,23 @@ class IndexUpkeep:
     async def list_deferred_records(self, lists: StateLists) -> None:
         """List deferred keys between blocks: all of them on request, and otherwise a few each second.
 
+        Under load, the few would not keep up, and most of their records would change again.
+
         This is a task of its own: a request's task is cancelled when its client disconnects, which would leave the
         thread running without the lock.
         """
+        loop = asyncio.get_running_loop()
+        loaded_until_s = loop.time()
         while True:
+            size = self._log_index.covered
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(_UNREAD_INTERVAL_S):
                     await self._readers.present.wait()
+            if self._log_index.covered - size > _UNREAD_RECORDS:
+                loaded_until_s = loop.time() + _LOAD_OVER_S
             if self._readers.present.is_set() or lists.waiting > WAITING_MAX_RECORDS:
                 await self._list_slices(self._readers, lists.list_waiting, lambda: lists.waiting, SLICE_RECORDS)
-            elif lists.waiting:
+            elif lists.waiting and loop.time() >= loaded_until_s:
                 with contextlib.suppress(StoreUnavailable):  # the keys stay deferred
                     await self._list_slice(self._readers, lambda: lists.list_waiting(_UNREAD_RECORDS))
 

@@ -73,7 +73,11 @@ async function fetchWork(caller) {
     if (post && error.status === 400) choosePost("");
     throw error;
   };
-  const [{ work: counts }, { gates }, { erasures }, citations, holds, keys] = await Promise.all([
+  const limit = MAX_ITEMS_PER_CONTRACT;
+  const listed = (contract) =>
+    getAll("v1/work", "work", { contract, post, limit, needs_me: true }, limit, getRevalidated).catch(forgetPost);
+  const [first, { work: counts }, { gates }, { erasures }, citations, holds, keys] = await Promise.all([
+    listed(),
     get(query("v1/counts", { post })).catch(forgetPost),
     caller.isOfficer ? get(query("v1/gates", { post })).catch(noGates) : { gates: [] },
     mayErase(caller) ? getCached("v1/erasures?open=true", 5_000).catch(() => ({ erasures: [] })) : { erasures: [] },
@@ -82,13 +86,11 @@ async function fetchWork(caller) {
     caller.isOfficer ? getCached(HOLDS_PATH, 5_000).catch(() => null) : null,
     caller.isRegistrar ? getCached("v1/enrolments", 5_000).catch(() => null) : null,
   ]);
-  const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);
-  const limit = MAX_ITEMS_PER_CONTRACT;
-  const pages = await Promise.all(
-    contracts.map((contract) =>
-      getAll("v1/work", "work", { contract, post, limit, needs_me: true }, limit, getRevalidated),
-    ),
-  );
+  const counted = Object.keys(counts).filter((contract) => counts[contract] > 0);
+  const contracts = [...new Set([...counted, ...first.map(({ contract }) => contract)])];
+  // A long queue is read by contract, so that the items of one cannot hide those of another.
+  const pageOf = first.length < limit ? (name) => first.filter(({ contract }) => contract === name) : listed;
+  const pages = await Promise.all(contracts.map(pageOf));
   // The gateway's counts include what is left to machines, so they serve only where the list is cut short.
   for (const [at, { length }] of pages.entries()) if (length < limit) counts[contracts[at]] = length;
   const rank = (item) => (isUrgent(item) ? 0 : item.priority ? 1 : item.contract === "escort" ? 2 : 3);

@@ -12,6 +12,8 @@ from comity._nodes.validator.execution.apply_loop import ApplyLoop
 from comity._nodes.validator.indexes.upkeep import IndexUpkeep
 from tests.support.waiting import PATIENCE_S, until
 
+IDLE_LOG = SimpleNamespace(covered=1)
+
 
 @pytest.mark.parametrize("what", ["index", "lists"])
 @pytest.mark.parametrize("halted", [False, True])
@@ -53,7 +55,7 @@ async def test_no_block_is_executed_during_listing_even_if_the_requester_disconn
 
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
-        upkeep = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), None)
+        upkeep = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), IDLE_LOG)
         listing = asyncio.create_task(
             upkeep.list_deferred_records(SimpleNamespace(list_waiting=list_waiting, waiting=0))
         )
@@ -91,7 +93,7 @@ class BusyLists:
 async def test_a_reader_finds_nothing_deferred_although_blocks_never_pause() -> None:
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
-        upkeep, lists = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), None), BusyLists()
+        upkeep, lists = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), IDLE_LOG), BusyLists()
         lists.waiting = 5000
         tasks = [*map(asyncio.create_task, (upkeep.list_deferred_records(lists), lists.execute_blocks(upkeep)))]
         async with asyncio.timeout(PATIENCE_S):
@@ -105,18 +107,41 @@ async def test_without_a_reader_everything_is_listed_in_the_end(monkeypatch) -> 
     monkeypatch.setattr("comity._nodes.validator.indexes.upkeep._UNREAD_INTERVAL_S", 0.001)
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
-        upkeep, lists = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), None), BusyLists()
+        upkeep, lists = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), IDLE_LOG), BusyLists()
         lists.waiting = 5000
         task = asyncio.create_task(upkeep.list_deferred_records(lists))
         await until(lambda: not lists.waiting, what="the listing")
         task.cancel()
 
 
+async def test_without_a_reader_listing_waits_while_the_load_lasts(monkeypatch) -> None:
+    monkeypatch.setattr("comity._nodes.validator.indexes.upkeep._UNREAD_INTERVAL_S", 0.001)
+    monkeypatch.setattr("comity._nodes.validator.indexes.upkeep._LOAD_OVER_S", 0.01)
+
+    class GrowingLog:
+        size = 0
+
+        @property
+        def covered(self):
+            self.size = min(self.size + 100, 2000)
+            return self.size
+
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
+    with ThreadPoolExecutor(1) as thread:
+        log, listed_at = GrowingLog(), []
+        upkeep = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), log)
+        lists = SimpleNamespace(list_waiting=lambda most: listed_at.append(log.size), waiting=1)
+        task = asyncio.create_task(upkeep.list_deferred_records(lists))
+        await until(lambda: listed_at, what="the listing")
+        task.cancel()
+    assert listed_at[0] == 2000
+
+
 async def test_without_a_reader_busy_blocks_do_not_enlarge_a_slice(monkeypatch) -> None:
     monkeypatch.setattr("comity._nodes.validator.indexes.upkeep._UNREAD_INTERVAL_S", 0.001)
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
-        upkeep, slices = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), None), []
+        upkeep, slices = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), IDLE_LOG), []
         lists = SimpleNamespace(list_waiting=slices.append, waiting=1)
         async with upkeep._applying.executing:
             task = asyncio.create_task(upkeep.list_deferred_records(lists))
@@ -130,7 +155,7 @@ async def test_without_a_reader_busy_blocks_do_not_enlarge_a_slice(monkeypatch) 
 async def test_a_reader_of_the_work_list_does_not_wait_for_the_other_lists() -> None:
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
-        upkeep, slices = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), None), [False, True]
+        upkeep, slices = IndexUpkeep(ApplyLoop(None, None, None, thread=thread, **unused), IDLE_LOG), [False, True]
         lists = SimpleNamespace(
             list_waiting=lambda most: True, waiting=1, _list_work=lambda most: slices.pop(), _waiting_work={}
         )
