@@ -10,7 +10,7 @@ import { hasKey, readRecord } from "./records.js";
 import { classified, notShown, ofMovement, ofStatements, specificKind } from "./remarks.js";
 import { hasRows, StoredStandings } from "./standings.js";
 import { DECISIONS, SEVERITIES } from "./tables.js";
-import { readMovement } from "./timeline.js";
+import { documentRowKeys, readMovement } from "./timeline.js";
 
 const EMPTY = { remarks: [], as_of_ms: null, signers: [], crossings: [], expired: false, comparisons: [] };
 export const NOT_AUTHENTIC = { authentic: false, ...EMPTY, in_order: "unknown", current: "unknown" };
@@ -42,6 +42,8 @@ export function assessCertificate(certificate, signers, replayed) {
   const movement = certificate.record && readMovement(certificate.record[0]);
   const statements = certificate.statements.map(({ statement }) => statement);
   const states = new Map(certificate.states ?? []);
+  // Whole records give no "yes" without these lists, so a holder gains nothing by removing the rows.
+  if (certificate.genesis.hasRows) for (const key of documentRowKeys(certificate.mrn)) states.delete(key);
   const ucrs = movement?.timeline ? movement.declarations : replayed.declarations;
   const declarations = new Map(ucrs.map((ucr) => [ucr, states.get(`declaration/${ucr}`) ?? null]));
   let remarks = movement ? ofMovement(movement) : [...classified("movement", replayed.state), ...notShown("record")];

@@ -92,6 +92,7 @@ export function parseGenesis(raw) {
     origin: genesis.get("origin"),
     authorities,
     parameters: genesis.get("parameters"),
+    hasRows: contracts instanceof Map && contracts.has("standing"),
     escortVersion: (contracts instanceof Map && contracts.get("escort")) || 1,
   };
 }

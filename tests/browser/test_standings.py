@@ -7,6 +7,8 @@ import pytest
 
 from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._contracts.proofs.certificate import parse_certificate
+from comity._contracts.verdict.remarks import document_row_keys
+from comity._ledger.state.status_proof import parse_status_proof
 from comity.verify import Context, verify_file
 from tests.browser.freshness_support import asked
 from tests.support.access.wheat import AGENCY, WheatPost
@@ -70,6 +72,24 @@ def test_the_verifiers_agree_and_no_missing_row_improves_a_verdict(node, tmp_pat
             assert verdicts[name] == "yes" or cases[-1].expected().assessment.in_order != "yes", cases[-1].name
 
     assert verdicts == dict.fromkeys(trucks, "no") | {"honest": "yes", "freed": "yes", "in doubt": "not_yet"}
+    assert_same_answers(cases, run(node, cases, tmp_path))
+
+
+def test_a_holder_who_replaces_the_rows_by_whole_records_gets_no_yes(node, tmp_path):
+    post = WheatPost()
+    ucr = post.declare(90)
+    returned = post.truck(ucr, "at_border")
+    post.do("end", KZ, returned, {"result": "returned", **BREAKDOWN})
+    mrn = post.truck(ucr)
+    post.do("note", CN, returned, FINDINGS)  # only the rows hold this against the later truck
+    whole = parse_certificate(certificates(post, {mrn: mrn}, tmp_path, records=True)[mrn])
+    records = [each for each in whole.states if not each[0].startswith(("standings/", "display/"))]
+    proofs = {key: parse_status_proof(post.book.status_proof(key)) for key in document_row_keys(mrn)}
+    records += [(key, None, proof.state_proof.encode()) for key, proof in proofs.items()]
+
+    cases = [Case("whole", whole.encode()), Case("stripped", replace(whole, states=tuple(sorted(records))).encode())]
+
+    assert [case.expected().assessment.in_order for case in cases] == ["not_yet", "not_shown"]
     assert_same_answers(cases, run(node, cases, tmp_path))
 
 

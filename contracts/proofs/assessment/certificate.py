@@ -29,7 +29,10 @@ def assess_certificate(report: CertificateReport) -> Assessment:
     certificate, history, record = report.certificate, report.history, report.record
     if not report.holds or certificate is None or history is None or report.quorum is None:
         return Assessment(authentic=False, later_format=report.needs_later_release)
-    states = {key: value for key, value, _ in certificate.states or ()}
+    # Whole records lack some doubts, and give no "yes" without these lists. A holder who has removed the rows could
+    # add them, so they do not count on a ledger that has always had rows.
+    ignored = remarks.document_row_keys(certificate.mrn) if "standing" in certificate.genesis.contracts else ()
+    states = {key: value for key, value, _ in certificate.states or () if key not in ignored}
     raws = {ucr: states.get(declaration_key(ucr)) for ucr in history.plan["declarations"]}
     declarations = {ucr: None if raw is None else decode_declaration(raw) for ucr, raw in raws.items()}
     if record is None:
