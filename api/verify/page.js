@@ -304,10 +304,16 @@ function showUnfolded(reports) {
     }
 }
 
-// A certificate and its PDF have one line, and the worse of them decides. A report is made when its line is opened.
+// Anybody can rename a file, so a line is named after the movements that its file proves.
+function titleOf({ name, found }) {
+  const { holds, assessment } = found?.() ?? {};
+  return (holds && assessment.crossings.map(({ mrn }) => mrn).join(", ")) || stemOf(name);
+}
+
+// A movement's files have one line, and the worst of them decides. A report is made when its line is opened.
 function summarise(reports, bundleName = "") {
   const groups = new Map();
-  for (const each of reports) groups.set(stemOf(each.name), [...(groups.get(stemOf(each.name)) ?? []), each]);
+  for (const each of reports) groups.set(titleOf(each), [...(groups.get(titleOf(each)) ?? []), each]);
   const rank = (each) => STANDINGS.indexOf(each.standing());
   const worstOf = (group) => group.reduce((worst, each) => (rank(each) < rank(worst) ? each : worst));
   const [shown, head] = [make("section", "overview"), make("div")];
@@ -348,16 +354,17 @@ function summarise(reports, bundleName = "") {
 
 // A PDF counts by its attached proof here, and the summary says that no page was checked.
 function standingOf(found) {
-  const { in_order, current, pdf } = found.assessment ?? NOT_AUTHENTIC;
+  const { in_order, current, pdf, crossings } = found.assessment ?? NOT_AUTHENTIC;
   if (isInconclusive(found) || found.kind === "unknown" || ["no_proof", "unreadable"].includes(pdf)) return "undecided";
   if (!found.holds || [in_order, current].includes("no")) return "fails";
-  return in_order === "yes" && found.kind !== "pass" ? "holds" : "undecided";
+  return in_order === "yes" && found.kind !== "pass" && crossings.length ? "holds" : "undecided";
 }
 
 function oneLine(found) {
   const { in_order, current, remarks, crossings } = found.assessment ?? NOT_AUTHENTIC;
   if (!found.holds) return t(standingOf(found) === "fails" ? "batch.forged" : "batch.unverified");
   if (found.kind === "pass") return words(language).comparePass;
+  if (!crossings.length && standingOf(found) === "undecided") return t("batch.no_crossing");
   const verdict = t(`box.verdict.${current === "no" ? "outdated" : in_order}`);
   const reason = in_order !== "yes" && remarks[0] && remarkText(remarks[0], language);
   return [verdict, ...crossings.flatMap(({ vehicle, request }) => [vehicle, request]), reason]

@@ -1786,6 +1786,7 @@ export const WORDS = {
   "batch.missing": ["Certificates are missing: {list}", "Не хватает подтверждений: {list}", "Растамалар жетіспейді: {list}", "缺少证明：{list}"],
   "batch.unreadable": ["It is damaged, too large, or compressed in an unusual way. Download the ZIP file again.", "Файл повреждён, слишком велик или сжат необычным способом. Скачайте ZIP-файл заново.", "Файл бүлінген, тым үлкен немесе әдеттен тыс сығылған. ZIP файлын қайта жүктеңіз.", "文件已损坏、过大或压缩方式异常。请重新下载 ZIP 文件。"],
   "batch.other": ["It is not the certificate of the movement that its name gives.", "Это не подтверждение той перевозки, которая указана в имени файла.", "Бұл файл атауында көрсетілген тасымалдаудың растамасы емес.", "这不是文件名所示运输的证明。"],
+  "batch.no_crossing": ["No verdict on a crossing", "Нет заключения о перевозке", "Тасымалдау туралы қорытынды жоқ", "没有关于跨境运输的结论"],
   "batch.forged": ["NOT AUTHENTIC", "НЕ ПОДЛИННЫЙ", "ТҮПНҰСҚА ЕМЕС", "不真实"],
   "batch.unverified": ["Not verified", "Не проверен", "Тексерілмеді", "未核验"]
 };

@@ -45,7 +45,7 @@ def test_a_forgery_among_good_certificates_comes_first_and_opens_to_a_plain_reas
     upload(page, "#files", "certificates.zip", zipped(genuine, files))
 
     lines = page.locator(".overview > details")
-    expect(page.locator(".overview .banner.fails strong").first).to_contain_text("not to be relied on: 1 of 21")
+    expect(page.locator(".overview .banner.fails strong").first).to_contain_text("not to be relied on: 1 of 2")
     expect(lines.first).to_have_text("z NOT AUTHENTIC")
     expect(page.locator(".report")).to_have_count(0)
     assert not overflows(page)
@@ -78,9 +78,11 @@ def test_a_damaged_directory_hides_no_member(page, genuine):
     expect(page.locator(".overview > details").first.locator(".fails")).to_contain_text("damaged")
 
 
-def test_many_loose_files_get_a_summary_too(page, genuine):
+def test_renamed_copies_count_once_under_the_proven_mrn(page, genuine):
     good = genuine["recorded"].encode()
+    names = [f"26KZ00000000000{at}J0.crossing" for at in range(4)]
 
-    page.set_input_files("#files", [{"name": f"{at}.crossing", "mimeType": "", "buffer": good} for at in range(4)])
+    page.set_input_files("#files", [{"name": name, "mimeType": "", "buffer": good} for name in names])
 
-    expect(page.locator(".overview .banner")).to_contain_text("4 of 4")
+    expect(page.locator(".overview .banner")).to_contain_text("1 of 1")
+    expect(page.locator(".overview summary .file")).to_have_text(parse_certificate(good).mrn)

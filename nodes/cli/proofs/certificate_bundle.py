@@ -5,7 +5,6 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from os import SEEK_END
 from pathlib import Path
-from struct import Struct
 from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile
 
 import click
@@ -21,7 +20,7 @@ _INDEX, _MISSING = "index.csv", "missing.txt"
 # One more than any verifiable file may have, so that a larger one is refused for its size.
 _READ_BYTES = max(kind.max_bytes for kind in KINDS) + 1
 _SHOWN_CHARS = 2000
-_END = Struct("<4s6xH10x")
+_END_BYTES = 22 + 0x10000  # the end record, and the longest comment
 
 
 def is_bundle(file: Path) -> bool:
@@ -35,9 +34,9 @@ def is_bundle(file: Path) -> bool:
                 return False
             names = ZipFile(opened).namelist()
             # `zipfile` ignores the count at the end, and a damaged length in the directory hides the later members.
-            opened.seek(-_END.size, SEEK_END)
-            mark, count = _END.unpack(opened.read())
-            if mark == b"PK\x05\x06" and count not in (len(names), 0xFFFF):
+            opened.seek(max(0, opened.seek(0, SEEK_END) - _END_BYTES))
+            end = opened.read().rpartition(b"PK\x05\x06")[2]
+            if int.from_bytes(end[6:8], "little") not in (len(names), 0xFFFF):
                 raise BadZipFile
             return set(names) <= {_INDEX} or any(name.endswith(".crossing") or name == _MISSING for name in names)
     except OSError:
@@ -51,6 +50,8 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
     click.echo(f"note: nothing proves that {str(file)!r} has all your trips, and its index is not checked", err=True)
     with ZipFile(file) as bundle:
         members = [each for each in bundle.infolist() if each.filename != _INDEX and not each.is_dir()]
+        if any(each.filename.endswith(".pdf") for each in members):
+            click.echo(f"note: {translate('en', 'batch.pages')}", err=True)
         if not members:
             yield (
                 file,

@@ -174,6 +174,15 @@ def test_a_zip_file_whose_download_broke_off_is_to_be_downloaded_again(verify, t
     assert (result.exit_code, "Download it again" in result.stderr, "audit" in result.output) == (3, True, False)
 
 
+def test_a_byte_after_its_end_does_not_let_a_damaged_directory_hide_members(verify, tmp_path):
+    file, _ = pack_month(tmp_path)
+    raw = bytearray(file.read_bytes())
+    raw[raw.index(b"PK\x01\x02") + 33] = 1  # the first entry's comment now covers the next ones
+    file.write_bytes(raw + b"\n")
+
+    assert verify("month.zip").exit_code == 3
+
+
 @pytest.mark.parametrize("compression", [zipfile.ZIP_DEFLATED, zipfile.ZIP_LZMA])
 def test_no_damaged_byte_of_a_zip_files_directory_or_first_member_looks_like_a_bug_or_good_news(
     verify, tmp_path, compression
