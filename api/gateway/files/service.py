@@ -437,6 +437,8 @@ class AttachmentService:
         """
         guard = partial(self._holds.records.unchanged, holds_version)
         was_here = await in_file_thread(self.store.delete, sha256, absent=absent, guard=guard)
+        if self._parts is not None and (was_here or absent):
+            await in_file_thread(self._parts.erase, sha256)
         if self._copier is not None and (was_here or absent):
             await in_storage_thread(self._copier.forget, sha256)
         return was_here

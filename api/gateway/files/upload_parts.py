@@ -47,12 +47,19 @@ class UploadParts:
     def discard(self, participant: str, sha256: bytes) -> None:
         self._files.discard(sha256, _source_of(participant))
 
+    def erase(self, sha256: bytes) -> None:
+        """Drop what any sender has uploaded of a file."""
+        for upload in self._uploads():
+            if upload[0] == sha256:
+                self._files.discard(*upload)
+
+    def _uploads(self) -> list[tuple[bytes, str]]:
+        return self._files.listed() if self._shared is not None or exists(self._directory) else []
+
     def expire(self, now_s: float) -> None:
         """Drop the uploads that have not grown for a day. A part of a photo may show a person too."""
-        if self._shared is None and not exists(self._directory):
-            return
         seen, self._seen = self._seen, {}
-        for upload in self._files.listed():
+        for upload in self._uploads():
             size_bytes = self._files.size(*upload)
             before_bytes, since_s = seen.get(upload, (-1, now_s))
             if before_bytes == size_bytes and now_s - since_s > UNFINISHED_UPLOAD_IDLE_MAX_S:

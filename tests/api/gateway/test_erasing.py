@@ -9,7 +9,7 @@ from unittest.mock import Mock
 import pytest
 
 from comity._api.documents.attachments.erasure import sign_done
-from comity._api.documents.attachments.kinds import ENVELOPE
+from comity._api.documents.attachments.kinds import ENVELOPE, TELEMETRY
 from comity._api.gateway.files.erasing import MAX_RECORDS
 from comity._api.gateway.files.journals import pause
 from comity._api.gateway.files.models import ErasurePlan, ErasureResult
@@ -242,3 +242,16 @@ async def test_the_next_run_records_the_files_of_an_interrupted_one_that_no_stat
 
     assert (result.state, set(result.deleted)) == ("erased", set(map(sha, TRACKS)))
     assert (await plan_of(people, TRUCK)).recorded == result.recorded
+
+
+async def test_an_unfinished_upload_is_erased_too(trip):
+    name(trip, MRN, LATER)
+    headers = {**trip.auth(TRUCK), "content-type": TELEMETRY.media_type}
+    where = {"offset": 0, "size_bytes": len(LATER)}
+    await trip.http.put(f"/v1/attachments/{sha(LATER)}/parts", params=where, content=LATER[:-1], headers=headers)
+    uploads = trip.gateway.attaching.store._limits.directory / "uploading"
+    assert any(uploads.iterdir())
+
+    await carry_out(trip, await signed_plan(trip))
+
+    assert not any(uploads.iterdir())
