@@ -29,8 +29,10 @@ _LEGAL_FORM = re.compile(
 )
 # In Russian and Kazakh, the firm's own name stands in quotation marks, after words such as "branch of".
 _QUOTED = re.compile('[«"“]([^«"“»”]+)[»"”]')
-# A full stop after one or two letters marks an initial or an abbreviation.
-_SENTENCE_END = re.compile(r"(?<=\w{3})[.!?]\s")
+# A full stop after one or two letters marks an initial or an abbreviation, unless they are a number's unit.
+_SENTENCE_END = re.compile(r"(?:(?<=\w{3})|\d\s?\w{0,2})[.!?]\s")
+# In small letters, this is the English word, and not the Kazakh legal form.
+_ENGLISH_TOO = re.compile(r"\btoo\b")
 # Chinese has no spaces, so each of its characters counts as a word. A number may follow letters, as in BIN1704.
 _WORD = re.compile(r"[\u3400-\u9fff]|\d+|[^\W\d_\u3400-\u9fff]+")
 # A shorter name would be found in codes and in ordinary words.
@@ -66,7 +68,7 @@ def repeated_parties(
                 found.warnings.append(Message("import.repeat_sealed", field=shown, party=party))
         elif _is_dispensable(path):
             found.warnings.append(Message("import.repeat_left_out", field=shown, party=party))
-        elif _must_be_readable(path) or all(_may_be_common_word(each, names[each], text) for each in repeated):
+        elif _must_be_readable(path) or all(_may_be_common_word(each, text) for each in repeated):
             found.warnings.append(Message("import.repeats_party", field=shown, party=party))
         else:
             found.problems.append(DraftProblem(Message("import.repeat_refused", party=party), path))
@@ -108,16 +110,17 @@ def _names_in(text: str, names: Iterable[str]) -> list[str]:
     return [name for name in names if name in words]
 
 
-def _may_be_common_word(name: str, party: str, text: str) -> bool:
+def _may_be_common_word(name: str, text: str) -> bool:
     """Return whether a name is one word, which the text does not use as it would a firm's name.
 
-    A legal form or quotation marks show that. So does a capital amid a sentence, if the word is the party's whole name.
+    A legal form, quotation marks or a capital amid a sentence show that. A town of that name is then refused too,
+    because a text can be reworded, but never withdrawn.
     """
-    is_marked = _LEGAL_FORM.search(text) or name in map(_words, _QUOTED.findall(text))
+    is_marked = _LEGAL_FORM.search(_ENGLISH_TOO.sub("", text)) or name in map(_words, _QUOTED.findall(text))
     if len(name.split()) > 1 or name.strip().isdigit() or is_marked:
         return False
     later_words = (word for sentence in _SENTENCE_END.split(text) for word in sentence.split()[1:])
-    return name != _words(party) or not any(word[0].isupper() and _words(word) == name for word in later_words)
+    return not any(word[0].isupper() and _words(word) == name for word in later_words)
 
 
 def _party_texts(content: Mapping[str, Any], sealed: Collection[str]) -> Iterator[str]:

@@ -77,6 +77,7 @@ def test_a_file_equals_its_declaration_with_or_without_the_place():
         ("ТОО Астык", "продано тоо астык"),
         ("ИП Сейтказин", "Покупатель А. Сейтказин"),
         ("ТОО Торговый дом «Бахты»", "продано ТД «Бахты»"),
+        ("Семейский филиал ТОО «Астыкжан»", "Товар продан Астыкжан"),
         ("塔城面粉有限公司", "改售给塔城面粉"),
     ],
 )
@@ -122,10 +123,11 @@ def test_attaching_a_file_does_not_publish_a_reference_that_names_the_buyer():
 @pytest.mark.parametrize(
     ("buyer", "reason"),
     [
-        ("ТОО Агрофирма «Пшеница»", "Уточнён товар: Пшеница 3 класса"),
-        ("ТОО Торговый дом «Бахты»", "Перевешено на посту Бахты"),
+        ("ТОО Агрофирма «Пшеница»", "Уточнён товар: пшеница 3 класса"),
+        ("ТОО «Зерно»", "Вес уменьшен на 200 кг. Зерно подсохло"),
+        ("Grain LLP", "The grain was too wet"),
         ("ТОО «Зерно»", "Уточнён вес. Зерно перевешено"),
     ],
 )
-def test_a_common_word_in_quotation_marks_stops_no_reason(buyer, reason):
+def test_a_name_that_is_used_as_a_common_word_stops_no_reason(buyer, reason):
     assert prepare(draft({}, buyer, reason), None).problems == ()
