@@ -285,3 +285,22 @@ def test_typed_codes_outlast_a_reload_while_a_joined_file_has_a_question(console
     page.click("#confirm-layout")
 
     expect(field(page, "goods.0.hs")).to_have_value("960400")
+
+
+def test_a_code_typed_after_a_join_outlasts_another_reading(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    upload(page, "#import", "packing.csv", FILES["packing.csv"])
+    page.click("#join-files")
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
+    field(page, "goods.0.hs").fill("847989")
+    page.evaluate("document.querySelectorAll('details').forEach((each) => { each.open = true; })")
+    rows = page.locator("[data-key=items]").first
+    first_row = rows.input_value().partition("-")[0]
+
+    rows.fill(first_row if "-" in rows.input_value() else f"{first_row}-{first_row}")
+    rows.press("Enter")
+    page.click("#confirm-layout")
+
+    expect(field(page, "goods.0.description")).to_have_value("Sieve")
+    expect(field(page, "goods.0.hs")).to_have_value("847989")

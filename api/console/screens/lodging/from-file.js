@@ -75,8 +75,8 @@ export function FromFile({ form, kind, initial }) {
     const { report } = found;
     const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
     if (given && !isOpen) saveLayouts(found);
-    // It is part of the reading, which the draft keeps while its questions are open.
-    const beforeJoin = isJoined ? (chosen.beforeJoin ?? form.values) : undefined;
+    // While a join's questions are open, the form has no goods, so the reading keeps what was typed.
+    const beforeJoin = isJoined ? (reading?.isOpen && chosen.beforeJoin) || form.values : undefined;
     const next = { ...found, file, lists, openedBy, encoding, isJoined, beforeJoin, given: given ?? {}, isOpen };
     setReading(next);
     // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
