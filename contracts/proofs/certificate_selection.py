@@ -14,8 +14,7 @@ certificate says so. The selection depends on the statements alone. Memory does 
 ### The imports of a lot
 
 A large export can have hundreds of import declarations. To stay small, a truck's certificate has the statements of only
-those imports that are assigned to this truck, or that worsen its verdict. The export's record in the file still proves
-every import.
+those imports that are assigned to this truck, or that worsen its verdict, and only with `--with-records`.
 
 ### Abridged certificates
 
@@ -63,6 +62,7 @@ _HASH_BYTES = 32
 # The rest of the room is kept for samples.
 _REPLAYED_PERCENT = 75
 _PLAN = "escort.plan"
+_DECLARANTS_OWN = ("declaration.lodge", "declaration.request_amendment")
 _UNDO = "escort.undo"
 # These read or change the declarations, so no round trip of a declaration may span one.
 _JOINT_KINDS = (_PLAN, "escort.take_back")
@@ -287,15 +287,21 @@ def _unrelated_imports(record: Declaration, movement: Movement) -> set[str]:
 
 
 class TimelineSelector(StatementSelector):
-    """Selects the statements for a movement whose record has its history. Those that the records name come first."""
+    """Selects the statements for a movement whose record has its history. Those that the records name come first.
 
-    def __init__(self, record: Movement, states: Sequence[ProvenState], genesis: Genesis, log_size: int) -> None:
+    An officer's correction has a reason, which may name others. So without its declaration's whole record, it is
+    selected only if the caller `discloses` fields of it.
+    """
+
+    def __init__(
+        self, record: Movement, states: Sequence[ProvenState], genesis: Genesis, log_size: int, discloses: bool = False
+    ) -> None:
         declarations = [decode_declaration(raw) for key, raw, _ in states if raw and key.startswith("declaration/")]
         super().__init__(record.plan.mrn, [each.ucr for each in declarations], genesis, log_size)
         self._history = None
         self._room_bytes -= len(record.encode()) + sum(len(raw or b"") + len(proof) for _, raw, proof in states)
         self._unrelated_imports = {each.ucr: _unrelated_imports(each, record) for each in declarations}
-        self._record = record
+        self._record, self._discloses = record, discloses
         self._exports = {each.ucr: each for each in declarations if any(map(possibly_refuses, each.all_imports))}
         # Only the last of these statements show whether a refusal has ever stood against this truck.
         self._about_imports: list[SelectedStatement] = []
@@ -353,6 +359,8 @@ class TimelineSelector(StatementSelector):
     def _belongs(self, statement: Statement) -> bool:
         if statement.kind == FREE_TRUCKS:  # its row is proven instead, because a lot may have one for every truck
             return False
+        if statement.id in self.contents and statement.kind not in _DECLARANTS_OWN:
+            return self._discloses
         is_about_import = is_import_statement(statement.kind)
         if is_about_import and statement.payload.get("number") in self._unrelated_imports.get(statement.sub, ()):
             return False

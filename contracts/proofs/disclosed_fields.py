@@ -28,7 +28,8 @@ def disclosures_by_certificate(certificates: Sequence[Certificate], raws: Iterab
     entries = [{statement.raw for _, statement in certificate.statements} for certificate in certificates]
     if not all(any(shown.statement in own for own in entries) for shown in disclosures):
         what = "certificate" if len(certificates) == 1 else "journey"
-        raise Untrue("disclosure_of_another", f"the disclosure is not for any statement in this {what}")
+        advice = "if customs have corrected the declaration, fetch the certificate with --with-records"
+        raise Untrue("disclosure_of_another", f"the disclosure is not for any statement in this {what}; {advice}")
     return [[shown for shown in disclosures if shown.statement in own] for own in entries]
 
 

@@ -70,6 +70,17 @@ async def test_no_default_file_names_another_trip_an_import_or_a_note(post, tmp_
             assert [each for each in secrets if each.encode() in raw] == [], who
 
 
+async def test_no_default_file_has_the_reason_of_an_officers_correction(post, tmp_path):
+    ucr = post.export()
+    mrn = post.truck(ucr)
+    post.do("declaration.correct", KZ, ucr, {"content": post.wheat(tonnes=89), "reason": "under investigation"})
+    post.recognise(ucr)
+    async with reader_of(post, tmp_path) as reader:
+        assert await reader.verdicts(mrn) == ["yes"] * 5
+        assert [who for who in PARTIES if b"under investigation" in await reader.certificate(who, mrn)] == []
+        assert b"under investigation" in await reader.certificate(AGRO, mrn, "?records=true")
+
+
 async def test_a_file_without_declarations_has_the_same_verdict_and_prints_nothing_of_them(post, tmp_path):
     ucr = post.export()
     health = post.health_certificate(ucr)

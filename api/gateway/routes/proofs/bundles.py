@@ -7,7 +7,8 @@ complete file.
 import asyncio
 import io
 import zipfile
-from collections.abc import AsyncGenerator, AsyncIterator
+from collections.abc import AsyncGenerator, AsyncIterator, Sequence
+from functools import partial
 from itertools import batched
 from typing import Annotated, Any
 
@@ -30,6 +31,7 @@ from comity._api.gateway.routes.proofs.certificates import (
     Annex,
     Language,
     assessment_of,
+    proven_keys,
     render_pdf,
     requested_certificate,
 )
@@ -78,6 +80,7 @@ _STATE_RESPONSES: dict[int | str, dict[str, Any]] = {
 }
 _PROBLEMS = problems("bad_request", *AUTHENTICATION, "not_found", "too_many", "overloaded", "validators_unreachable")
 Files = AsyncIterator[tuple[str, bytes]]
+_Keys = dict[str, list[str] | None]
 
 
 class _Pipe(io.RawIOBase):
@@ -183,7 +186,10 @@ async def get_certificates(
         pdf_options = (language, second, annex) if pdf else None
         for batch in batched(trips, 1 if pdf else _CERTIFICATES_AT_ONCE, strict=False):
             async with gateway.work.documents.slot(caller):
-                made = await asyncio.gather(*(_files_of(gateway, caller, trip, pdf_options, index) for trip in batch))
+                keys = await _shared_keys(gateway, caller, batch)
+                made = await asyncio.gather(
+                    *(_files_of(gateway, caller, trip, keys, pdf_options, index) for trip in batch)
+                )
             for trip, own in zip(batch, made, strict=True):
                 trip.files += own
                 for file in own.items():
@@ -198,10 +204,20 @@ async def get_certificates(
     return _zip_response(gateway, caller, "certificates.zip", files())
 
 
+async def _shared_keys(gateway: Gateway, caller: Principal, trips: Sequence[BundledTrip]) -> _Keys:
+    """Ask once what these certificates prove. After a problem, each trip asks by itself, and notes its own."""
+    mrns = {movement_key(trip.mrn): trip.mrn for trip in trips}
+    try:
+        return await gateway.unreadable.map_batch(mrns, partial(proven_keys, gateway, caller))
+    except Problem:
+        return {}
+
+
 async def _files_of(
     gateway: Gateway,
     caller: Principal,
     trip: BundledTrip,
+    keys: _Keys,
     pdf_options: tuple[str, str | None, bool] | None,
     is_indexed: bool,
 ) -> dict[str, bytes]:
@@ -210,7 +226,7 @@ async def _files_of(
     try:
         with gateway.unreadable.skipping(movement_key(trip.mrn)):
             await check_sees_movement(gateway, caller, trip.mrn)  # the caller may have been replaced meanwhile
-            certificate = await requested_certificate(gateway, caller, trip.mrn)
+            certificate = await requested_certificate(gateway, caller, trip.mrn, keys=keys.get(movement_key(trip.mrn)))
             if is_indexed:
                 trip.assessment = await assessment_of(gateway, certificate)
             files[f"{trip.mrn}{SUFFIX}"] = certificate
