@@ -252,6 +252,13 @@ class TrafficGenerator:
             self._changed(self.counts)
 
 
+def _is_held_by_visitor(record: Mapping[str, Any]) -> bool:
+    """Simulated officers place no hold, and `resume` would end a visitor's along with any other stop."""
+    since = record["since"]
+    holds = (each for each in record["incidents"] if each["code"] == "customs_hold")
+    return any(each["statement"] == since["statement"] or each["time_ms"] > since["time_ms"] for each in holds)
+
+
 @dataclass
 class Trip(Driver):
     """One truck's trip from declaration to discharge. `turn` selects the incident on the way."""
@@ -481,7 +488,12 @@ class Trip(Driver):
         side = self.traffic.scenario.authority((await self._record())["custody"]["authority"])
         if await self._people_may_decide("movements", side, lambda each: each["state"]) not in ("held", "disputed"):
             return
-        findings = [each for each in (await self._record())["finding_details"] if each["open"]]
+        record = await self._record()
+        if _is_held_by_visitor(record):
+            with self.traffic.waiting():
+                await self._watch("movements", side, math.inf, itemgetter("state"), record["state"])
+            return
+        findings = [each for each in record["finding_details"] if each["open"]]
         if findings:  # left by a dispute that lapsed, or by a visitor's reading; only the side that found it answers
             finder = self.traffic.scenario.authority(findings[0]["authority"])
             numbers = [each["number"] for each in findings if each["authority"] == finder.name]

@@ -2,8 +2,10 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping
+from itertools import chain, repeat
 from types import SimpleNamespace
 from typing import Any, cast
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -13,6 +15,8 @@ from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.clerks import is_left_to_routine
 from comity._nodes.demo.traffic import TrafficGenerator, TrafficTiming, Trip, spare_trucks
+from tests.support.harnesses.memory_post import KZ as OFFICER
+from tests.support.harnesses.memory_post import MemoryPost
 
 KZ, CN = "kz-kgd", "cn-gacc"
 START_OF_2039_S = 2_177_452_800
@@ -62,6 +66,25 @@ async def test_a_dispute_is_left_to_the_side_that_has_a_visiting_officer(monkeyp
         first, second = traffic.proposed
         assert first["terms"] == second["terms"]
     assert traffic.first == [CN] * 8
+
+
+@pytest.mark.parametrize("codes", [["01"], ["customs_hold"], ["01", "customs_hold"]])
+async def test_simulated_officers_leave_a_visitors_hold_alone(monkeypatch, codes):
+    monkeypatch.setattr(module, "POLL_S", 0)
+    post, traffic = MemoryPost(), _Told()
+    traffic.pace = TrafficTiming(patience_s=0)
+    mrn = post.trip(post.declare(30), "started")
+    for code in codes:
+        seal = {"seal": post.view(mrn)["seals"][0]["id"]} if code == "01" else {}
+        post.wait(60)
+        post.do("incident", OFFICER, mrn, {"code": code, **seal})
+    # The visitor lifts the hold long after the simulated officers' patience has ended.
+    records = chain([post.view(mrn)] * 50, repeat({"state": "started"}))
+    monkeypatch.setattr(traffic, "record", AsyncMock(side_effect=records))
+
+    await Trip(traffic, next(iter(traffic.scenario.trucks.values())), 1, 0).until_resumed()
+
+    assert bool(traffic.proposed) == ("customs_hold" not in codes)
 
 
 async def test_trucks_set_out_for_the_carrier_that_visits_and_each_is_in_one_place_only() -> None:
