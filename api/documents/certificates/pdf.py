@@ -14,7 +14,8 @@ and stand in full in the annex. A carrier or terminal has the name under which i
 
 If you disclose sealed fields in a PDF, its attachment has only those that are printed. So a PDF without the annex
 reveals no sealed price. If a disclosed name comes from a version of the declaration that is not in force, the page says
-so.
+so. To disclose a field after an officer's correction, the certificate needs that statement, which has the officer's
+reason. A gateway adds it when it prints the names. Otherwise, fetch the certificate with `--with-records`.
 
 To check a paper copy, give the browser's verifier its QR code, and a certificate file of that movement that is at least
 as new. The verifier lists any statements since the paper was printed. The QR code has one line each for

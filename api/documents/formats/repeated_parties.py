@@ -29,8 +29,8 @@ _LEGAL_FORM = re.compile(
 )
 # In Russian and Kazakh, the firm's own name stands in quotation marks, after words such as "branch of".
 _QUOTED = re.compile('[«"“]([^«"“»”]+)[»"”]')
-# A full stop after one or two letters marks an initial or an abbreviation, unless they are a number's unit.
-_SENTENCE_END = re.compile(r"(?:(?<=\w{3})|\d\s?\w{0,2})[.!?]\s")
+# A full stop after one or two letters marks an initial or an abbreviation, unless they are a unit of quantity.
+_SENTENCE_END = re.compile(r"(?:(?<=\w{3})|\d\s?(?:кг|kg|т|t|шт))[.!?]\s")
 # In small letters, this is the English word, and not the Kazakh legal form.
 _ENGLISH_TOO = re.compile(r"\btoo\b")
 # Chinese has no spaces, so each of its characters counts as a word. A number may follow letters, as in BIN1704.

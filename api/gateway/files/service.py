@@ -188,6 +188,8 @@ class AttachmentService:
             entry = await in_storage_thread(store.entry, sha256)
             if entry is not None and entry.by == principal.id and await in_file_thread(store.get, sha256) is not None:
                 return size_bytes
+            if await in_storage_thread(store.is_deleted, sha256):
+                raise Problem("attachment_deleted")
             received = await in_file_thread(parts.add, principal.id, sha256, offset, part)
             if received < size_bytes:
                 return received

@@ -4,6 +4,7 @@ import asyncio
 import base64
 import errno
 import time
+from functools import partial
 from unittest.mock import Mock
 
 import pytest
@@ -248,10 +249,12 @@ async def test_an_unfinished_upload_is_erased_too(trip):
     name(trip, MRN, LATER)
     headers = {**trip.auth(TRUCK), "content-type": TELEMETRY.media_type}
     where = {"offset": 0, "size_bytes": len(LATER)}
-    await trip.http.put(f"/v1/attachments/{sha(LATER)}/parts", params=where, content=LATER[:-1], headers=headers)
+    upload = partial(trip.http.put, f"/v1/attachments/{sha(LATER)}/parts", params=where, headers=headers)
+    await upload(content=LATER[:-1])
     uploads = trip.gateway.attaching.store._limits.directory / "uploading"
     assert any(uploads.iterdir())
 
     await carry_out(trip, await signed_plan(trip))
 
+    assert (await upload(content=LATER[:-1])).status_code == 410
     assert not any(uploads.iterdir())

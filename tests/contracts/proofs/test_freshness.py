@@ -15,7 +15,7 @@ from comity.verify import Context, SourceUnavailable, verify_file
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import requirement
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.chained_post import ChainedPost, found_without_rows
 from tests.support.harnesses.memory_post import CN_REGISTRAR, KZ_REGISTRAR, MACHINES
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.ledger.bundles import BUNDLES, WORLD
@@ -171,7 +171,8 @@ def test_a_source_is_only_as_fresh_as_its_oldest_cosignature():
     assert comparison.as_of_ms == 1000 * ledger.now_s
 
 
-def test_a_crossing_without_a_required_document_is_not_taken_for_a_record_that_was_left_out():
+def test_a_crossing_without_a_required_document_is_not_taken_for_a_record_that_was_left_out(monkeypatch):
+    found_without_rows(monkeypatch)
     post = ChainedPost(NEWEST_ESCORT)
     mrn = post.trip(post.declare(), "started")
     proposal = {"title": "quotas", "changes": [requirement("quota", to=MACHINES[:4])]}

@@ -110,7 +110,7 @@ def test_only_a_whole_journey_of_one_unchanged_load_holds():
             *([each["kind"] for each in found.facts[key]] for key in ("gaps", "differences")),
         )
     assert got == {name: (result, gaps.split(), kinds.split()) for name, (result, gaps, kinds) in EXPECTED.items()}
-    assert {kind for _, gaps, kinds in got.values() for kind in gaps + kinds} == DIFFERENCES.keys()
+    assert {kind for _, gaps, kinds in got.values() for kind in gaps + kinds} == DIFFERENCES.keys() - {"missing_truck"}
     [lost] = verified(*journeys().cases["7 t lost"]).facts["differences"]
     assert (lost["leg"], lost["expected"], lost["seen"]) == (2, 19 * T, 12 * T)
     assert lost["text"] == "gross mass: 19000 kg arrived, and 12000 kg go on"

@@ -1,6 +1,7 @@
 """A lot that is half shipped before an upgrade, with a permit, a refused import and a truck that both sides hold."""
 
 import itertools
+import json
 from pathlib import Path
 
 from comity._api.client.http import Client
@@ -11,7 +12,18 @@ from comity.client import connect
 from comity.verify import verify
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, MACHINES, WHY, TripScript, grams, present
+from tests.support.harnesses.memory_post import (
+    AGRO,
+    CN,
+    CN_SYSTEM,
+    KZ,
+    MACHINES,
+    STEPPE,
+    WHY,
+    TripScript,
+    grams,
+    present,
+)
 from tests.support.harnesses.signed_chain import registrar_of
 from tests.support.lots.lot import Lot
 
@@ -89,9 +101,36 @@ class PostOnNetwork(TripScript):
         with self._connect(KZ) as connection:
             return connection.document(CERTIFICATE).get().used
 
-    def verdict(self, mrn):
-        with self._connect(KZ) as connection:
-            return verify(connection.client.certificate(mrn), trust=self._trust).in_order
+    def certificate(self, mrn, who=KZ):
+        with self._connect(who) as connection:
+            return connection.client.certificate(mrn)
+
+    def verdict(self, mrn, who=KZ):
+        return verify(self.certificate(mrn, who), trust=self._trust).in_order
+
+
+class FinishedLot(Lot):
+    """A lot whose second truck was refused before the upgrade, and the certificates that were issued then."""
+
+    VERDICTS = ("yes", "no", "not_yet")
+
+    def __init__(self, post):
+        self.post, self.ucr = post, TripScript.declare(post, 90)
+        self.trucks = [post.trip(self.ucr, "discharged") for _ in range(2)]
+        self.declare(11, "cancel")
+        self.assign(11, 1)
+        self.trucks.append(post.trip(self.ucr, "discharged"))
+        self.issued = [post.certificate(mrn) for mrn in self.trucks]
+
+    def derive(self):
+        """The earlier files keep their verdicts, and the firms get the same ones from the derived rows."""
+        post = self.post
+        derived = json.loads(run_command("upgrade", "derive", *post.options_of(KZ), "--json", status=0).stdout)
+        assert (derived["derived"] >= len(self.trucks), derived["failed"]) == (True, {})
+        assert tuple(verify(each, trust=post._trust).in_order for each in self.issued) == self.VERDICTS
+        for who in (KZ, AGRO, STEPPE):
+            assert tuple(post.verdict(mrn, who) for mrn in self.trucks) == self.VERDICTS, who
+        assert self.trucks[1].encode() not in post.certificate(self.trucks[2], STEPPE)
 
 
 def ship_half(network, url):

@@ -33,7 +33,7 @@ class OpenRecalls:
 
     def start_between(self):
         """China still runs the previous release, and must learn of the recall."""
-        scale = "kz/terminal/between"
+        scale = "kz-kgd/scale/between"
         mrn = self._weigh_a_truck(scale)
         with self._post._connect(KZ) as connection:
             recall = connection.start_recall(connection.reliance(scale), reason="It drifts too.", hold=True)["id"]

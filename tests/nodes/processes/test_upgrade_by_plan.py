@@ -21,7 +21,7 @@ from comity._contracts.catalogue import default_versions
 from comity._contracts.release_history import PAST_RELEASES, current_release, has_version, release_number
 from comity._ledger.audit.archive_tree import ArchiveTree
 from tests.nodes.processes.earlier_clients_support import earlier_clients
-from tests.nodes.processes.half_shipped_lot_support import ship_half, ship_the_rest
+from tests.nodes.processes.half_shipped_lot_support import FinishedLot, ship_half, ship_the_rest
 from tests.nodes.processes.open_alarm_support import AlarmLane
 from tests.nodes.processes.open_decisions_support import OpenDecisions
 from tests.nodes.processes.open_recalls_support import OpenRecalls
@@ -44,7 +44,7 @@ class PlannedUpgrade:
         # What its installation adds: the number that it announces.
         (metadata := self.earlier / f"comity-{PREVIOUS}.dist-info").mkdir()
         (metadata / "METADATA").write_text(f"Name: comity\nVersion: {PREVIOUS}\n")
-        network = network_made_by(self.earlier, folder / "net", production=True, validators_per_authority=3)
+        network = network_made_by(self.earlier, folder / "net", validators_per_authority=3)
         self.network = network
         self.configs = {each.name: each.config for each in (*network.validators, *network.gateways)}
         self.urls = {each.authority: f"http://{each.http_address}" for each in network.gateways}
@@ -178,6 +178,7 @@ def audit_archive(border, post, archive):
 async def test_both_sides_follow_the_plan_and_the_border_never_stops(border, tmp_path):
     await asyncio.to_thread(border.goes_on, STEPS_PER_PASS)
     lot = await asyncio.to_thread(ship_half, border.network, border.urls[KZ])
+    finished = await asyncio.to_thread(FinishedLot, lot.post)
     decisions = await asyncio.to_thread(OpenDecisions, lot.post, lot.trucks[-1])
     recalls = OpenRecalls(lot.post, border.network, border.earlier, border.urls)
     await asyncio.to_thread(recalls.start_before)
@@ -190,6 +191,7 @@ async def test_both_sides_follow_the_plan_and_the_border_never_stops(border, tmp
     assert await asyncio.to_thread(decisions.held_trips) > recalls.trips
     await asyncio.to_thread(recalls.finish)
     await asyncio.to_thread(decisions.finish)
+    await asyncio.to_thread(finished.derive)
     await asyncio.to_thread(ship_the_rest, lot)
     assert await asyncio.to_thread(decisions.held_trips) == set()
     source = await asyncio.to_thread(lot.post.further_trip)
