@@ -5,9 +5,10 @@ They send no statement, and only `try_commands` opens the barrier.
 
 import asyncio
 import tempfile
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 
+from comity._api.bridge.check_result import BridgeCheckResult
 from comity._api.bridge.config import FleetConfig, LaneConfig, LaneDevices, LedgerConfig
 from comity._api.bridge.drivers.barrier import MqttBarrier, OpcUaBarrier
 from comity._api.bridge.drivers.command_errors import BarrierFailed
@@ -25,7 +26,6 @@ from comity._api.runtime.progress import ProgressBars, no_progress
 from comity._api.runtime.redaction import redact
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.paths import exists
-from comity._ledger.tlog.proof_check import Verdict
 
 # If many keys have the same problem, only this many are listed.
 LISTED_NAMES = 5
@@ -33,25 +33,6 @@ _UNCONFIRMED_BARRIER = (
     "with MQTT 3.1.1 a broker acknowledges even a message that it denies, so the lane cannot know whether the barrier "
     "got its command: set `opened_topic`, or use a broker with MQTT 5"
 )
-
-
-@dataclass(frozen=True, slots=True)
-class BridgeCheckResult:
-    """The result of one check. `trouble` is empty if it passed; `unavailable` means that a service was unreachable."""
-
-    what: str
-    trouble: str = ""
-    unavailable: bool = False
-    # False if the check could not run; `trouble` then names what it needs.
-    reached: bool = True
-    # What a device has read, or how much of it was tried.
-    heard: str = ""
-
-    @property
-    def verdict(self) -> Verdict:
-        if not self.reached:
-            return Verdict.NOT_REACHED
-        return Verdict.FAILS if self.trouble else Verdict.HOLDS
 
 
 def check_fleet(config: FleetConfig, progress_bar: ProgressBars = no_progress) -> list[BridgeCheckResult]:

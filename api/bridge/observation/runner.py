@@ -9,7 +9,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from comity._api.bridge.checks import BridgeCheckResult
+from comity._api.bridge.check_result import BridgeCheckResult
 from comity._api.bridge.config import LaneDevices
 from comity._api.bridge.counters import BridgeCounters
 from comity._api.bridge.drivers.indicators.driver import Weighing

@@ -27,7 +27,7 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from comity._api.bridge.checks import BridgeCheckResult
+    from comity._api.bridge.check_result import BridgeCheckResult
     from comity._api.bridge.config import LaneDevices
 
 
@@ -104,7 +104,8 @@ def check(file: Path, as_json: bool, listen_s: float | None = None, open_barrier
 
 
 def _check_file(file: Path, *, needs_idle_lane: bool) -> tuple[list[BridgeCheckResult], LaneDevices | None]:
-    from comity._api.bridge.checks import BridgeCheckResult, check_devices, check_fleet, check_lane
+    from comity._api.bridge.check_result import BridgeCheckResult
+    from comity._api.bridge.checks import check_devices, check_fleet, check_lane
     from comity._api.bridge.config import LaneConfig, LaneDevices
     from comity._api.bridge.lane.devices.needs import unaccepted_risks
     from comity._api.bridge.startup import is_running

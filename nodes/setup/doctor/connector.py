@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from comity._api.bridge.checks import BridgeCheckResult as Result
+from comity._api.bridge.check_result import BridgeCheckResult as Result
 from comity._api.client.error_kinds import is_retryable, unknown_ca_hint
 from comity._api.client.errors import ClientError, NotFound
 from comity._api.client.http import Client

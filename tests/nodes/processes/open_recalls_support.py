@@ -26,7 +26,7 @@ class OpenRecalls:
         return mrn
 
     def start_before(self):
-        scale = "kz/terminal/before"
+        scale = "kz-kgd/scale/before"
         mrn = self._weigh_a_truck(scale)
         recall = self._with_earlier_sdk(KZ, "kz-kgd", "start_recall", scale, {"reason": "It drifts.", "hold": True})
         self._trips[recall] = mrn

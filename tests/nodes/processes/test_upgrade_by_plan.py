@@ -92,9 +92,10 @@ class PlannedUpgrade:
 
     def follow_plan(self, side, until):
         """Take each step that the plan prints, until it says `until`. Return the steps."""
-        taken = []
+        taken, text = [], ""
 
         def step():
+            nonlocal text
             text = run_command("upgrade", "plan", "--gateway", self.urls[side], status=0).stdout.partition("Next: ")[2]
             if node := re.match(r"Install release \S+ at (\S+),", text):
                 if taken[-1:] == [node[1]]:  # the gateway polls its validators, and has not seen the restart yet
@@ -109,7 +110,7 @@ class PlannedUpgrade:
                 run_command(*words, status=0)
             return text.startswith(until)
 
-        wait_until(step, until)
+        wait_until(step, lambda: f"{until!r}, but the plan says: {text}")
         return taken
 
 

@@ -14,7 +14,7 @@ public class Append {
     client.setBasePath(System.getenv("GATEWAY"));
     client.setBearerToken(System.getenv("TOKEN"));
     new StatementsApi(client).submitStatements(new File(arguments[1]), "final", null);
-    var certificate = new FormatsApi(client).getCertificate(arguments[0], null, null, null, null);
+    var certificate = new FormatsApi(client).getCertificate(arguments[0], null, null, null, null, null);
     Files.copy(certificate.toPath(), Path.of(arguments[2]));
     System.out.println(new RecordsApi(client).getMovement(arguments[0], null).getRecord().getMrn());
   }
