@@ -5,6 +5,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
+from comity._api.messages.formatting import translate
 from tests.support.browser.console import go, lock_and_unlock, settled, sign, upload
 from tests.support.harnesses.memory_post import AGRO
 from tests.support.paths import ROOT
@@ -258,19 +259,56 @@ def test_joining_a_packing_list_keeps_the_cells_that_were_edited(console, comput
     ]
 
 
-def test_a_join_asks_before_it_resets_an_added_item_and_can_be_undone(console, computers):
+def test_a_join_keeps_items_that_were_rewritten_added_and_removed(console, computers):
     page = console.enter(computers, AGRO, "lodge")
-    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    drop(page, {"invoice.csv": FILES["invoice.csv"] + b"Brush;960390;10;50\nScoop;821599;5;20\n"})
     page.get_by_role("button", name="Add an item").click()
-    field(page, "goods.1.description").fill("Flour sieve")
-    upload(page, "#import", "packing.csv", FILES["packing.csv"])
-    expect(page.locator("[role=alert]")).to_contain_text("items that you have added or removed are reset")
+    edits = {
+        "0.description": "Flour sieve",
+        "0.value.amount": "950",
+        "2.description": "Ladle",
+        "2.hs": "821591",
+        "3.hs": "392410",
+        "3.description": "Bowl",
+        "3.value.amount": "7",
+    }
+    for name, text in edits.items():
+        field(page, f"goods.{name}").fill(text)
+    page.get_by_role("button", name=translate("en", "goods.remove", n=2)).click()
+    upload(page, "#import", "packing.csv", FILES["packing.csv"] + b"Brush;10;1;4\nScoop;5;1;2\n")
+
     page.click("#join-files")
 
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
+    expect(page.locator(".replaced")).to_have_count(0)
+    field(page, "goods.2.gross_mass_g").fill("1")
+    field(page, "goods.2.packages").fill("1")
+    content = signed_content(console, page)
+    assert (content["gross_mass_g"], content["value"]["amount"]) == (189_000, 97_700)
+    assert [(each["description"], each["hs"], each["gross_mass_g"]) for each in content["goods"]] == [
+        ("Flour sieve", "960400", 186_000),
+        ("Ladle", "821591", 2_000),
+        ("Bowl", "392410", 1_000),
+    ]
+
+
+def test_a_join_asks_before_it_drops_an_edit_and_can_be_undone(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    pallets = FILES["packing.csv"].replace(b"Sieve;90;9;186\n", b"Sieve;40;4;86\nSieve;50;5;100\n")
+    drop(page, {"packing.csv": pallets})
+    mass = field(page, "goods.0.gross_mass_g")
+    mass.fill("87")
+
+    for answer, expected in [("#keep-edits", "87"), ("#lose-edits", "186")]:
+        upload(page, "#import", "invoice.csv", FILES["invoice.csv"])
+        page.click("#join-files")
+        expect(page.locator("[role=alert]")).to_contain_text("Your changes to those items cannot be kept")
+        expect(mass).to_have_value("87")
+        page.click(answer)
+        expect(mass).to_have_value(expected)
     page.click("#undo-file")
 
-    expect(field(page, "goods.1.description")).to_have_value("Flour sieve")
-    expect(field(page, "goods.0.hs")).to_have_value("960400")
+    expect(mass).to_have_value("87")
 
 
 def test_typed_codes_outlast_a_reload_while_a_joined_file_has_a_question(console, computers):

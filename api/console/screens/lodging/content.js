@@ -26,6 +26,9 @@ const ITEM_FIELDS = {
 const HEAD_FIELDS =
   /^(consign(or|ee)(\.name)?|(dispatch|destination)_country|gross_mass_kg|home|partner|subject|items\[\*\]\.\w+)$/;
 
+// The key under which an item remembers which of the files' items it is. An item that the user adds has none.
+const FILE_ROW = "#row";
+
 /** A reference that nobody else will choose, for a declaration or a request that has none. */
 export const newReference = (country) =>
   `${country}${new Date().getUTCFullYear() % 100}-${hex(randomBytes(5)).toUpperCase()}`;
@@ -48,9 +51,11 @@ export function withCurrency(values, currency) {
   return { ...values, currency, content: { ...change(values.content), goods: values.content.goods.map(change) } };
 }
 
+const totalOf = (content, path) => path.split(".").reduce((value, step) => value?.[step], content);
+
 /** The items' sum of each total, where every item that has been begun states its part. */
 function sumsOfItems({ content, currency }) {
-  const goods = content.goods.filter((item) => Object.keys(item).length);
+  const goods = content.goods.filter((item) => Object.keys(item).some((name) => name !== FILE_ROW));
   const sum = (figure) =>
     goods.length && goods.every((item) => typeof figure(item) === "number") ? sumOf(goods, figure) : undefined;
   const own = content.value?.currency ?? currency;
@@ -70,7 +75,7 @@ function sumsOfItems({ content, currency }) {
 export function followingTotals(before, after) {
   const [old, now] = [sumsOfItems(before), sumsOfItems(after)];
   const follows = (path) => {
-    const total = path.split(".").reduce((value, step) => value?.[step], before.content);
+    const total = totalOf(before.content, path);
     if (total === undefined) return path === "gross_mass_g";
     return total === (old[path] ?? before.summed?.[path]);
   };
@@ -126,15 +131,6 @@ function typedHead(values, initial) {
   return { ...Object.fromEntries(members), documents: documents.filter(isNew) };
 }
 
-/** Whether the user has only changed cells of a file's items, and `after` has each of those changes. */
-function keepsTypedCells(before, after) {
-  const { goods: read = [], ...totals } = before.fromFile?.goods ?? {};
-  const { goods: items, ...present } = goodsOf(before.content);
-  const isKept = (now, was, later) => isEmpty(changedMembers(changedMembers(now, was), later ?? {}));
-  const isItemKept = (item, at) => isKept(item, read[at], after.content.goods[at]);
-  return read.length === items.length && isKept(present, totals, after.content) && items.every(isItemKept);
-}
-
 /**
  * Return what the user had entered in `before` and a file has replaced in `after`. Each has the `name` of its field,
  * and its `text` if it is one.
@@ -155,40 +151,60 @@ export function replacedEntries(before, after, initial) {
     ...files
       .filter((file) => file && !kept.some((each) => each.file === file))
       .map((file) => ({ name: "documents", text: file.name })),
-    ...(hasOwnGoods && !isSame(goods, goodsOf(after.content)) && !keepsTypedCells(before, after)
-      ? [{ name: "goods", text: "" }]
-      : []),
+    ...(hasOwnGoods && !isSame(pruned(goods), pruned(goodsOf(after.content))) ? [{ name: "goods", text: "" }] : []),
   ];
 }
 
-const changedMembers = (now, read) =>
-  Object.fromEntries(Object.entries(now).filter(([name, value]) => !isSame(value, read[name])));
+const changedMembers = (now, read, names = Object.keys(now)) =>
+  Object.fromEntries(names.filter((name) => !isSame(now[name], read[name])).map((name) => [name, now[name]]));
 
-/** Return the values of joined files, with what was typed in `before` over the earlier files' head and items. */
-export function withTypedCells(values, before) {
+/** Return where each item of one reading is in another, or -1 if that has merged, split or renamed it. Neither is edited. */
+function placesIn(later, earlier) {
+  const named = (items, { description }) => items.filter((each) => each.description === description);
+  return earlier.map((item) => {
+    const [old, now] = [named(earlier, item), named(later, item)];
+    return old.length === now.length ? later.indexOf(now[old.indexOf(item)]) : -1;
+  });
+}
+
+/**
+ * Return the values of joined files, with what the user had typed, added and removed in `before`. `losesEdits` says
+ * that an item which was edited or removed has no counterpart among the files' items.
+ */
+export function withEdits(ofFiles, before) {
   const { goods: read = [], ...readTotals } = before.fromFile?.goods ?? {};
   const { goods: rows, documents: _documents, ...head } = before.content;
-  const isSameLine = (row, at) =>
-    ["description", "value"].some((name) => read[at][name] && isSame(row[name], read[at][name]));
-  const hasSameLines = rows.length === read.length && rows.every(isSameLine);
-  const onlyIndex = (items, { description }) => {
-    const isMatch = (each) => description && each.description === description;
-    return items.filter(isMatch).length === 1 ? items.findIndex(isMatch) : -1;
-  };
-  const completed = (item, at) => {
-    const line = read[at]?.description === item.description ? at : onlyIndex(read, item);
-    const row = rows[hasSameLines && line >= 0 ? line : onlyIndex(rows, item)];
-    return { ...item, ...changedMembers(row ?? {}, read[line] ?? {}) };
-  };
   const typed = changedMembers(head, { ...before.fromFile?.read.content, ...readTotals });
-  const content = { ...values.content, ...typed, goods: values.content.goods.map(completed) };
-  // A mass or a count that was the items' sum stays their sum.
-  const [old, ofFiles, now] = [before, values, { ...values, content }].map(sumsOfItems);
-  for (const name of ["gross_mass_g", "net_mass_g", "packages"]) {
-    const wasSum = name in typed ? typed[name] === old[name] : content[name] === ofFiles[name];
-    if (wasSum && content[name] !== undefined) content[name] = now[name] ?? content[name];
+  // A stored draft may be older than the marks.
+  const isMarked = read.every((item) => FILE_ROW in item);
+  const added = rows.filter((row) => isMarked && !(FILE_ROW in row) && !isEmpty(pruned(row)));
+  let content = { ...ofFiles.content, ...typed, goods: [...ofFiles.content.goods, ...added] };
+  let losesEdits = !isMarked && !isSame(rows, read);
+  for (const [at, place] of isMarked ? placesIn(ofFiles.content.goods, read).entries() : []) {
+    const row = rows.find((each) => each[FILE_ROW] === at);
+    const edits = row && changedMembers(row, read[at], Object.keys({ ...read[at], ...row }));
+    if (place < 0) {
+      losesEdits ||= !row || !isEmpty(edits);
+      continue;
+    }
+    const position = content.goods.findIndex((each) => each[FILE_ROW] === place);
+    if (row) content.goods[position] = { ...content.goods[position], ...edits };
+    else content = withoutItem(content, position);
   }
-  return { ...values, content, currency: currencyOf(content) };
+  if (!content.goods.length) content.goods = [{}];
+  const values = { ...ofFiles, content, currency: currencyOf(content), summed: {} };
+  // A total that was the items' sum stays their sum.
+  for (const [path, sum] of Object.entries(sumsOfItems(values))) {
+    const source = totalOf(typed, path) === undefined ? ofFiles : before;
+    if (totalOf(content, path) === undefined || !(path in followingTotals(source, source).summed)) continue;
+    const total = sum ?? totalOf(losesEdits ? ofFiles.content : content, path);
+    values.summed[path] = total;
+    Object.assign(
+      content,
+      path === "value.amount" ? { value: { ...content.value, amount: total } } : { [path]: total },
+    );
+  }
+  return { values, losesEdits };
 }
 
 /** Remove what a file has filled in, and keep what was typed. If it is only read again, attached documents stay. */
@@ -227,7 +243,7 @@ export function copyOf({ attachments: _attachments, original: _original, ...cont
  */
 export function imported(values, { report, file, lists }, initial) {
   const content = structuredClone({ containers: [], ...report.payload.content });
-  content.goods ??= [{}];
+  content.goods = (content.goods ?? [{}]).map((item, at) => ({ ...item, [FILE_ROW]: at }));
   for (const at of report.uninvoiced_items ?? []) if (content.goods[at]) content.goods[at]["#uninvoiced"] = true;
   const dropped = [];
   for (const problem of report.problems) {

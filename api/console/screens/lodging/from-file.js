@@ -6,7 +6,7 @@ import { Button, DropZone, html, Notice, plainLabel, useAction } from "../../ui/
 import { useRef, useState } from "../../vendor/hooks.js";
 import { ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { OtherEncoding, UnreadableFile } from "../records/unreadable.js";
-import { imported, replacedEntries, withoutFile, withTypedCells } from "./content.js";
+import { imported, replacedEntries, withEdits, withoutFile } from "./content.js";
 import { forgetLayouts, readWithSaved, saveLayouts } from "./layouts.js";
 import { areOneConsignment, requestBody, sortDropped } from "./lists.js";
 import { Remarks } from "./review.js";
@@ -49,11 +49,21 @@ function FurtherFiles({ earlier, dropped, onFiles, onCancel }) {
   `;
 }
 
+const LostEdits = ({ onLose, onKeep }) => html`
+  <${Notice} tone="warning" role="alert" title=${t("lodge.further.loses")}>
+    <div class="actions">
+      <${Button} small variant="primary" id="keep-edits" onClick=${onKeep}>${t("cancel")}<//>
+      <${Button} small id="lose-edits" onClick=${onLose}>${t("lodge.further.lose")}<//>
+    </div>
+  <//>
+`;
+
 /** `initial` are the values with which the form started: whatever differs from them was entered by the user. */
 export function FromFile({ form, kind, initial }) {
   const [reading, setReading] = useState(/** @type {any} */ (form.values.unconfirmed ?? null));
   const lastDropped = useRef(/** @type {Dropped} */ ({ files: [] }));
   const [further, setFurther] = useState(/** @type {File[] | null} */ (null));
+  const [question, setQuestion] = useState(/** @type {any} */ (null));
   const beforeFile = useRef(/** @type {any} */ (null));
   const { run, busy, error } = useAction(async (/** @type {any} */ chosen, /** @type {any} */ given) => {
     const { file, lists, openedBy } = chosen.files ? await sortDropped(chosen.files) : chosen;
@@ -78,16 +88,22 @@ export function FromFile({ form, kind, initial }) {
     // While a join's questions are open, the form has no goods, so the reading keeps what was typed.
     const beforeJoin = isJoined ? (reading?.isOpen && chosen.beforeJoin) || form.values : undefined;
     const next = { ...found, file, lists, openedBy, encoding, isJoined, beforeJoin, given: given ?? {}, isOpen };
-    setReading(next);
     // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const isReadAgain = file === reading?.file;
     const typed = withoutFile(form.values, isReadAgain);
-    if (chosen.files && !isRecoded) beforeFile.current = { values: form.values, reading };
     const filled = isOpen ? typed : imported(typed, next, initial);
-    const values = beforeJoin && !isOpen ? withTypedCells(filled, beforeJoin) : filled;
+    const { values, losesEdits } =
+      beforeJoin && !isOpen ? withEdits(filled, beforeJoin) : { values: filled, losesEdits: false };
+    const isAsked = losesEdits && !chosen.mayLoseEdits;
+    setQuestion(isAsked ? { chosen, given } : null);
+    if (isAsked) return;
+    if (chosen.files && !isRecoded) beforeFile.current = { values: form.values, reading };
+    setReading(next);
     // While a join's questions are open, the form has no goods, but it gets the typed cells back afterwards.
     const entries = beforeJoin
-      ? replacedEntries(beforeJoin, isOpen ? beforeJoin : values, initial)
+      ? replacedEntries(beforeJoin, isOpen ? beforeJoin : values, initial).filter(
+          ({ name }) => losesEdits || name !== "goods",
+        )
       : [...((isReadAgain && values.replaced) || []), ...replacedEntries(form.values, values, initial)];
     const replaced = [...new Map(entries.map((each) => [JSON.stringify(each), each])).values()];
     form.replace({ ...values, replaced, encoding, unconfirmed: isOpen ? next : undefined });
@@ -98,6 +114,7 @@ export function FromFile({ form, kind, initial }) {
   const take = (/** @type {Dropped} */ dropped) => {
     lastDropped.current = dropped;
     setFurther(null);
+    setQuestion(null);
     run({ encoding: "", ...dropped }, undefined);
   };
   const { original, lists = [], fromFile, encoding } = form.values;
@@ -110,6 +127,13 @@ export function FromFile({ form, kind, initial }) {
     form.replace(beforeFile.current.values);
     beforeFile.current = null;
   };
+  const keepEdits = () => {
+    setQuestion(null);
+    if (!reading?.isOpen || !reading.beforeJoin) return;
+    setReading(null);
+    form.replace(reading.beforeJoin);
+  };
+  const loseEdits = () => run({ ...question.chosen, mayLoseEdits: true }, question.given);
   const answer = (more) => run(reading, { ...reading.given, confirm: "", ...more });
   const reset = () => {
     forgetLayouts(reading);
@@ -122,6 +146,7 @@ export function FromFile({ form, kind, initial }) {
     <//>
     <${UnreadableFile} error=${error} onEncoding=${(encoding) => take({ ...lastDropped.current, encoding })} />
     ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${take} onCancel=${() => setFurther(null)} />`}
+    ${question && html`<${LostEdits} onLose=${loseEdits} onKeep=${keepEdits} />`}
     ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, beforeJoin: reading?.beforeJoin, isRecoded: true })} />`}
     <${Attached} form=${form} />
     <${Replaced} entries=${form.values.replaced} onUndo=${beforeFile.current && undo} />

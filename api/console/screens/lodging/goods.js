@@ -107,7 +107,9 @@ function Row({ editor, at, isOpen, onOpen, onRemove }) {
   const { [CLEARED]: cleared, ...kept } = item;
   const hasMore =
     item.quantities?.length > 1 ||
-    Object.keys(kept).some((each) => ![...IN_THE_LINE, "tariff_codes"].includes(each) && kept[each] !== undefined) ||
+    Object.keys(kept).some(
+      (each) => !each.startsWith("#") && ![...IN_THE_LINE, "tariff_codes"].includes(each) && kept[each] !== undefined,
+    ) ||
     item.tariff_codes?.some(
       ({ country, code, extension }) => extension || (country !== setting.country && code !== item.hs),
     );
