@@ -36,7 +36,7 @@ def decide_with_lot[T](
     from comity._api.client.http import ClientError
 
     trial = _trial(client, kind, subject, payload)
-    for warning in trial.get("doubt_warnings", ()):
+    for warning in (*trial.get("doubt_warnings", ()), *release_warnings(trial)):
         click.echo(f"warning: {warning}", err=True)
     going_on = [each for each in trial.get("doubts", ()) if each["may_answer"] and _may_go_on(each)]
     result = send(kind, subject, payload)
@@ -48,6 +48,13 @@ def decide_with_lot[T](
         else:
             click.echo(f"{doubt['ucr']}: the lot goes on", err=True)
     return result
+
+
+def release_warnings(trial: Mapping[str, Any]) -> list[str]:
+    """Word the trucks that a trial says would lose their release."""
+    trucks = ", ".join(trial.get("lost_releases", ()))
+    advice = "if their goods are admitted, record a new import with `comity inbound declare` and `release`"
+    return [f"the whole import is cancelled, so these trucks lose their release: {trucks}; {advice}"] if trucks else []
 
 
 def _trial(client: Client, kind: str, subject: str, payload: Mapping[str, Any]) -> Mapping[str, Any]:

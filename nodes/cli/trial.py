@@ -13,6 +13,7 @@ from comity._ledger.safe_text import printable_line
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import open_client
 from comity._nodes.cli.ledger import command_parameter
+from comity._nodes.cli.lot_question import release_warnings
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.record_text import View, fact_lines, obstacle_text
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -46,7 +47,7 @@ def _lines(subject: str, result: View) -> Iterator[str]:
         yield from fact_lines(after)
     else:
         yield f"{subject}: the ledger would accept this"
-    yield from (f"warning: {each}" for each in result.get("warnings", ()))
+    yield from (f"warning: {each}" for each in (*result.get("warnings", ()), *release_warnings(result)))
     if agreed := result.get("once_agreed"):
         yield f"once the other side signs the same, it would be {agreed['state']}"
         yield from fact_lines({"contract": result["after"]["contract"], "record": agreed})

@@ -317,6 +317,29 @@ def test_a_decision_on_one_truck_ends_no_check_of_another_unasked(computers, cor
     lot.sign(page, ["no", "no"])
 
 
+@pytest.mark.parametrize("names_trucks", [True, False])
+def test_the_review_names_the_truck_that_loses_its_release(computers, corridor, names_trucks):
+    lot, number = Lot(corridor, 2), import_number(corridor)
+    lot.report(number, "declare", "release")
+    if names_trucks:
+        lot.report(number, "assign", movements=lot.mrns)
+    page = computers.enter(corridor, authority=CN)
+    go(page, address("declaration", lot.ucr))
+    page.locator("#trucks tr", has_text=lot.plates[0]).locator("[data-task=refuse]").click()
+    page.select_option("[name='#import']", number)
+    if not names_trucks:
+        page.get_by_label(lot.plates[1]).first.check()
+    page.get_by_label("Their goods are not refused").check()
+    give_reason(page, "health")
+
+    page.click("[data-review]")
+
+    warning = page.locator(".prediction-line", has_text="lose their release")
+    expect(warning).to_contain_text(lot.plates[1])
+    expect(warning).not_to_contain_text(lot.plates[0])
+    expect(warning).to_contain_text("press “Record an import declaration”, and then “Release the import”")
+
+
 def answer_other_trucks(page, label):
     """The form must not go on to its review without this answer."""
     page.click("[data-review]")

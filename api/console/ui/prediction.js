@@ -30,7 +30,7 @@ import { stateName, toneOf } from "./status.js";
 /**
  * @import { Statement } from "../core/outbox.js"
  *
- * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, warnings?: string[], doubt_warnings?: string[], doubts?: import("./lot-question.js").Doubt[], stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean, freed_trucks?: string[] }} TrialResult
+ * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, warnings?: string[], doubt_warnings?: string[], doubts?: import("./lot-question.js").Doubt[], stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean, freed_trucks?: string[], lost_releases?: string[] }} TrialResult
  * @typedef {{ results?: TrialResult[], isPending: boolean, maySign: boolean, hasChanged?: boolean }} Trial
  * @typedef {{ title?: string, lines: (string | false)[], isTrouble?: boolean }} Outlook
  */

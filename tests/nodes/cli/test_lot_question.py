@@ -85,6 +85,20 @@ def test_a_refused_import_asks_too(border):
     assert [verdict(post, each) for each in (mrn, post.trip(ucr, "discharged"))] == ["no", "yes"]
 
 
+@pytest.mark.parametrize("is_released", [True, False])
+def test_a_cancellation_names_the_trucks_that_lose_their_release(border, is_released):
+    post, run = border
+    ucr = post.declare(300)
+    mrn = post.trip(ucr, "handed_over")
+    post.do("declaration.declare_import", CN, ucr, {"number": number(1)})
+    if is_released:
+        post.do("declaration.release_import", CN, ucr, {"number": number(1)})
+
+    done = run(CN, "inbound", "cancel", number(1), "--ucr", ucr, "--reason", "mistyped", "--not-refused")
+
+    assert (f"these trucks lose their release: {mrn};" in done.stderr) == is_released
+
+
 @pytest.mark.parametrize(("answer", "expected"), [(None, "not_yet"), ("go-on\n", "yes")])
 def test_only_a_person_who_has_seen_the_other_objections_closes_them(border, answer, expected):
     post, run = border

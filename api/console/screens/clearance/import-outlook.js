@@ -27,7 +27,12 @@ function verdictLines(trucks) {
 /** `numbers` are those of the imports that the decision is about. */
 export function importOutlook(
   record,
-  { verdicts = /** @type {any[]} */ ([]), more_verdicts = false, freed_trucks = /** @type {string[]} */ ([]) },
+  {
+    verdicts = /** @type {any[]} */ ([]),
+    more_verdicts = false,
+    freed_trucks = /** @type {string[]} */ ([]),
+    lost_releases = /** @type {string[]} */ ([]),
+  },
   numbers,
 ) {
   const states = record.imports
@@ -35,10 +40,19 @@ export function importOutlook(
     .map((declared) => pair(`${t("declaration.import")} ${declared.number}`, importName(declared)));
   const lines = verdictLines(verdicts);
   const unsaid = states.filter((state) => !lines.some((line) => line.includes(state)));
-  const freed = freed_trucks.map((mrn) => truckLabel(record.ucr, mrn)).join("; ");
+  const [freed, unreleased] = [freed_trucks, lost_releases].map((mrns) =>
+    mrns.map((mrn) => truckLabel(record.ucr, mrn)).join("; "),
+  );
+  const steps = { record: t("declaration.do.declare_import"), release: t("declaration.do.release_import") };
   return {
     title: t("verdicts.after_signing"),
-    isTrouble: verdicts.some(({ verdict }) => verdict.needs_attention),
-    lines: [freed && t("refusal.ends", { trucks: freed }), ...lines, more_verdicts && t("verdicts.more"), ...unsaid],
+    isTrouble: lost_releases.length > 0 || verdicts.some(({ verdict }) => verdict.needs_attention),
+    lines: [
+      freed && t("refusal.ends", { trucks: freed }),
+      unreleased && t("refusal.lost_releases", { trucks: unreleased, ...steps }),
+      ...lines,
+      more_verdicts && t("verdicts.more"),
+      ...unsaid,
+    ],
   };
 }

@@ -10,11 +10,24 @@ from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.trip_filter import TripFilter, trip_page
 from comity._api.gateway.records.verdicts import TripVerdict, verdict_json
 from comity._api.gateway.routes.remote_state import evaluate_on_snapshot
+from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.freed_trucks import fitting_imports, freed_trucks
 from comity._contracts.declaration.objections import Freeing, freeing_key
+from comity._contracts.declaration.procedure_marks import RELEASING, is_approved
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
-from comity._contracts.escort.record import REFUSED, decode_movement, movement_key
+from comity._contracts.escort.record import (
+    ABORTED,
+    LOADED,
+    PLANNED,
+    REFUSED,
+    RETURNED,
+    SEALED,
+    SENT_BACK,
+    Movement,
+    decode_movement,
+    movement_key,
+)
 from comity._contracts.kernel.working_set import StateView
 from comity._contracts.queries.trial import decides_on_imports
 from comity._contracts.verdict.movement import summarise_in_state
@@ -22,6 +35,7 @@ from comity._ledger.cbor import encode
 from comity._ledger.statement import Statement
 
 TRUCKS_JUDGED = 50
+_NOT_DELIVERING = (PLANNED, LOADED, SEALED, ABORTED, RETURNED, SENT_BACK)
 
 
 class PredictedVerdict(Model):
@@ -67,7 +81,20 @@ async def predicted_verdicts(
         ],
         "more_verdicts": following is not None or len(trucks) > len(judged),
         "freed_trucks": freed_trucks(before, after),
+        "lost_releases": _lost_releases(before, after, trucks),
     }
+
+
+def _lost_releases(before: Declaration, after: Declaration, trucks: Sequence[Movement]) -> list[str]:
+    """Return the trucks whose released import is cancelled, although their goods are not refused."""
+    in_force = {each.number for each in after.imports if each.state != CANCELLED}
+    named = {mrn for each in before.all_imports for mrn in each.movements or ()}
+    # An import that names no truck stands for those that have left and have no import of their own.
+    unnamed = {truck.plan.mrn for truck in trucks if truck.state not in _NOT_DELIVERING} - named
+    ended = (each for each in before.imports if is_approved(each, RELEASING) and each.number not in in_force)
+    released = {mrn for each in ended for mrn in (unnamed if each.movements is None else each.movements)}
+    refused = {mrn for each in after.all_imports if each.state == CANCELLED for mrn in each.movements or ()}
+    return sorted(released - refused)
 
 
 def assigned_imports(record: Declaration, payload: Mapping[Any, Any]) -> dict[str, Any]:

@@ -127,6 +127,9 @@ class TrialResult(Model):
     freed_trucks: list[str] | None = Field(
         None, description="Beside `verdicts`: the MRNs that a refusal names before the statements, and not after them."
     )
+    lost_releases: list[str] = Field(
+        [], description="Beside `verdicts`: the MRNs whose released import is cancelled, and that no refusal names."
+    )
     assigned_import: dict[str, Any] | None = Field(
         None, description="For `assign_import`, even if it is rejected: the import that it is about, as it is before."
     )
