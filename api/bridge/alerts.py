@@ -85,7 +85,7 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     Reason.NO_MOVEMENT: "no movement of the vehicle is expected at this gate",
     Reason.AMBIGUOUS: "what was read belongs to several movements",
     Reason.POSITION: "the vehicle does not stand on the scale whole and alone",
-    Reason.NO_APPROVAL: "a system whose yes is required has not answered",
+    Reason.NO_APPROVAL: "a system whose yes is required has not approved",
     Reason.OBJECTION: "another system objects",
     Reason.ALREADY_PASSED: "a vehicle with this movement has passed already",
     Reason.INCOMPLETE: "not everything could be read",

@@ -438,7 +438,7 @@ def test_the_trade_sees_a_refusal_wherever_the_truck_is_listed(computers, corrid
     corridor.on_the_road(driving)
     exporter = computers.enter(corridor, "declarant", link={"as": lot.record()["declarant"]}, viewport=LAPTOP)
     go(exporter, "#/declarations")
-    refusal = f"NOT IN ORDERImport under declaration {lot.ucr}: cancelled, so the goods count as refused"
+    refusal = f"NOT IN ORDERImport under declaration {lot.ucr}: the import, not the export, is cancelled"
     expect(shown_verdict(exporter, lot.ucr)).to_contain_text(refusal)
     go(exporter, address("declaration", lot.ucr))
     expect(exporter.locator("#trucks [data-verdict] .badge")).to_have_text(["NOT IN ORDER", "IN ORDER"])

@@ -45,7 +45,12 @@ const NEW_ROUTE = "new";
 const DEFAULT_ROUTE = { corridor_m: 500, limit_to_border_s: 7_200, limit_to_destination_s: 7_200 };
 const RECENT_TRIPS = 200;
 // A longer one has no room for the carrier's prefix.
-const REFERENCE_PATTERN = "^[A-Z0-9/-]{1,26}$";
+const REFERENCE = /^[A-Z0-9/-]{0,26}$/;
+
+/** A firm's own reference is not dictated, so no letter is taken for one that looks like it. */
+const spelledReference = (text = "") =>
+  text.replace(/\s/g, "").replace(/[a-z！-～]/g, (each) => each.normalize("NFKC").toUpperCase());
+const referenceFault = (text) => !REFERENCE.test(spelledReference(text)) && t("request.reference.wrong");
 const YARD_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+)$";
 
 /** A new movement reference number: year, country, twelve random characters, the procedure, and a check digit. */
@@ -360,7 +365,7 @@ function RequestForm({ choices: { goods, trips }, caller }) {
       note: values.note,
       yards: mayChooseYards && values.yards?.some(Boolean) ? unique(values.yards) : undefined,
     };
-    const reference = values.reference || newReference(ownCountry());
+    const reference = spelledReference(values.reference) || newReference(ownCountry());
     return {
       kind: "trip.request",
       subject: await requestId(caller.id, reference),
@@ -379,7 +384,7 @@ function RequestForm({ choices: { goods, trips }, caller }) {
       <${Card} title=${t("request.departure")}>
         <div class="stack">
           ${form.values.load === "empty" && html`<${RadioField} form=${form} name="departure" label=${t("authority.departure")} inline options=${sides} />`}
-          <${TextField} form=${form} name="reference" label=${t("request.reference")} hint=${t("request.reference.hint")} pattern=${REFERENCE_PATTERN} optional />
+          <${TextField} form=${form} name="reference" label=${t("request.reference")} hint=${t("request.reference.hint")} check=${referenceFault} optional />
           ${mayChooseYards && html`<${ListField} form=${form} name="yards" label=${t("field.yards")} hint=${t("request.yards.hint", { example: `${ownCountry()}/ELEVATOR-7` })} optional newItem=${() => undefined} addLabel=${t("form.add_row")}>${yard}<//>`}
           <${MomentField} form=${form} name="wanted_ms" label=${t("field.wanted_ms")} optional />
           <${TextField} form=${form} name="note" label=${t("field.note")} hint=${t("form.lasting")} optional multiline maxLength=${200} />

@@ -73,7 +73,8 @@ function marked(name, read, expected) {
 const lines = (values) => (values.length ? values.map((each) => html`<div>${each}</div>`) : "—");
 
 function LivePhoto({ photo: { device, part, reading, sha256 } }) {
-  const caption = [deviceName(device), ["vehicle", "trailer"].includes(part) ? vehicleName(reading) : reading]
+  // The country of a reading may be only the one that its camera assumes.
+  const caption = [deviceName(device), ["vehicle", "trailer"].includes(part) ? reading.split("/").pop() : reading]
     .filter(Boolean)
     .join(": ");
   return html`<${Photo} path=${`v1/lanes/photos/${sha256}`} retry_ms=${PHOTO_RETRY_MS} caption=${caption} />`;

@@ -89,7 +89,7 @@ async function fetchWork(caller) {
   const counted = Object.keys(counts).filter((contract) => counts[contract] > 0);
   const contracts = [...new Set([...counted, ...first.map(({ contract }) => contract)])];
   // A long queue is read by contract, so that the items of one cannot hide those of another.
-  const pageOf = first.length < limit ? (name) => first.filter(({ contract }) => contract === name) : listed;
+  const pageOf = first.length < limit ? async (name) => first.filter(({ contract }) => contract === name) : listed;
   const pages = await Promise.all(contracts.map(pageOf));
   // The gateway's counts include what is left to machines, so they serve only where the list is cut short.
   for (const [at, { length }] of pages.entries()) if (length < limit) counts[contracts[at]] = length;

@@ -73,7 +73,7 @@ const columns = () => [
     title: t("field.id"),
     value: ({ contract, subject }) => plainSubject(contract, subject),
     cell: ({ contract, subject, title }) =>
-      html`<${RecordLink} contract=${contract} subject=${subject}>${ledgerText(title) || title || subject}<//>
+      html`<${RecordLink} contract=${contract} subject=${subject}>${contract === "trip" ? plainSubject(contract, subject) : ledgerText(title) || title || subject}<//>
         ${contract === "registry" && title && html`<div class="small muted">${subject}</div>`}`,
   },
   { title: t("field.kind"), value: typeOf },
