@@ -23,6 +23,7 @@ const replaced = {
     export const signStatement = async (_, __, { kind, subject }) => ({ raw: kind + subject, id: kind + subject });`,
   "store.js": `export const readAll = async () => structuredClone([...rows.values()]);
     export const write = async (_, id, entry) => rows.set(id, structuredClone(entry));
+    export const transact = async (_, __, work) => work({ put: (entry, id) => write(_, id, entry) });
     export const remove = async (_, id) => rows.delete(id);`,
 };
 for (const [name, text] of Object.entries(replaced)) writeFileSync(join(core, name), text);

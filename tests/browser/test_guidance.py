@@ -312,15 +312,18 @@ def test_a_step_with_an_obstacle_is_not_the_main_button(offline):
     assert blocked[1].endswith("has not yet recognised version 2 of T-3")
 
 
+UNEVENTFUL = {"flags": [], "finding_details": [], "seals": []}
+
+
 def test_a_review_says_when_seized_goods_would_count_as_crossed(call):
     seized = {"ucr": "A", "status": "seized", "mass_g": 5000}
-    records = [{"finding_details": [], "seals": [], "account": [{**seized, "crossed": each}]} for each in (False, True)]
+    records = [{**UNEVENTFUL, "account": [{**seized, "crossed": each}]} for each in (False, True)]
     [effects] = call([["en", "screens/movement/effects", "effectsOf", *records]])
     assert [each.split(":")[0] for each in effects] == ["A · Seized", "A · Seized · after crossing"]
 
 
 def test_a_reused_seal_is_pointed_out_and_no_packages_are_no_change(call):
-    broken, intact = ({"finding_details": [], "seals": [{"id": "S1", "state": each}]} for each in ("broken", "intact"))
+    broken, intact = ({**UNEVENTFUL, "seals": [{"id": "S1", "state": each}]} for each in ("broken", "intact"))
     (reused,), kept, changes = call(
         [
             ["en", "screens/movement/effects", "effectsOf", broken, intact],

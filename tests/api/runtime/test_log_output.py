@@ -190,7 +190,6 @@ def test_a_process_with_an_unread_log_works_and_stops_on_request(reader: str, pi
 
 IMPORTS_GRPC = """
 import builtins, os, sys
-from pathlib import Path
 import comity._nodes.cli.servers.operator as operator
 
 assert "grpc" not in sys.modules
@@ -203,7 +202,7 @@ def watched(name, *rest, **keywords):
 
 builtins.__import__ = watched
 try:
-    operator.COMMAND.callback(Path("/nowhere.toml"))
+    operator.COMMAND(["--config", "/nowhere.toml"])
 except SystemExit:
     pass
 print(seen)

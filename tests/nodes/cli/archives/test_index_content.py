@@ -26,9 +26,10 @@ DIGESTS = {
     6: "33ebea3ae62d775e",
     7: "33ebea3ae62d775e",
     8: "e848900ec99a9b1c",
+    9: "e848900ec99a9b1c",
 }
 # Version 4 differs from 3 only where a record is set aside, which an earlier release would not report.
-# Version 7 differs from 6 only in records that these logs lack.
+# Version 7 differs from 6, and 9 from 8, only in records that these logs lack.
 EMPTY = {rows.LAST, rows.TRUSTED_KEYS, rows.SET_ASIDE, rows.UNMEASURED}
 # The other tables are marshalled, which can give different bytes for equal values.
 RAW = (rows.STATE, rows.PASSAGE, rows.TALLY, rows.FIRST_ENTRY, rows.TERMS, rows.MENTIONS, rows.FRAGMENTS)
