@@ -1,6 +1,6 @@
 """Compares a carrier's ZIP file of certificates with another commit's, by the clock and in the servers' processor time.
 
-Both serve the same ledger in turn, as real processes, and must give the same files. It has one statement in each block.
+Both serve the same ledger in turn, as real processes. It has one statement in each block.
 """
 
 import argparse

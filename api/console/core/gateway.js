@@ -62,7 +62,7 @@ const KEY_FAULTS = [
 const DATE_FAULTS = ["iat_too_old", "iat_in_future"];
 const MISSING_FILES = ["envelope_missing", "goods_list_missing", "document_missing"];
 // A test compares this with `always_early` in `api/protocol/early.py`.
-const ALWAYS_EARLY = [130, 200, 216, 222, 223, 300, 304, 307, 308, 400, 500, 520, 550, 560, 570];
+const ALWAYS_EARLY = [130, 200, 216, 222, 223, 300, 304, 307, 308, 400, 500, 520, 550, 560, 570, 580];
 
 /**
  * What to do about a statement or a file whose sending has failed. Only the gateway's own refusal is final.

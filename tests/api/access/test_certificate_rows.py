@@ -1,6 +1,8 @@
 """Every party gets customs' verdict, and nothing of a stranger's business."""
 
 import json
+from io import BytesIO
+from zipfile import ZipFile
 
 import pytest
 
@@ -79,6 +81,17 @@ async def test_no_default_file_has_the_reason_of_an_officers_correction(post, tm
         assert await reader.verdicts(mrn) == ["yes"] * 5
         assert [who for who in PARTIES if b"under investigation" in await reader.certificate(who, mrn)] == []
         assert b"under investigation" in await reader.certificate(AGRO, mrn, "?records=true")
+
+
+async def test_a_zip_file_has_the_certificates_that_each_party_gets_singly(post, tmp_path):
+    ucr, rivals = post.export(), post.export(RIVAL, tonnes=30)
+    post.health_certificate(ucr)
+    trucks = [post.truck(ucr), post.truck(ucr, "started"), post.truck(rivals)]
+    async with reader_of(post, tmp_path) as reader:
+        for who in (KZ, STEPPE):
+            bundle = ZipFile(BytesIO((await reader.get(who, "certificates")).body))
+            single = {f"{mrn}.crossing": await reader.certificate(who, mrn) for mrn in trucks}
+            assert {name: bundle.read(name) for name in bundle.namelist()} == single
 
 
 async def test_a_file_without_declarations_has_the_same_verdict_and_prints_nothing_of_them(post, tmp_path):
