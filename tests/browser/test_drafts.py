@@ -342,3 +342,71 @@ def test_a_code_typed_after_a_join_outlasts_another_reading(console, computers):
 
     expect(field(page, "goods.0.description")).to_have_value("Sieve")
     expect(field(page, "goods.0.hs")).to_have_value("847989")
+
+
+def test_a_refusal_of_one_field_ends_with_a_change_to_another(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    packing = f"{HEADER}Goods;Qty (pcs);N.W. (kg);G.W. (kg)\nSieve;90;180;186\n".encode()
+    drop(page, {**FILES, "packing.csv": packing})
+    field(page, "net_mass_g").fill("500")
+    page.click("[data-review]")
+    expect(page.locator(".error-summary")).to_contain_text("expected at least the net mass")
+
+    field(page, "net_mass_g").fill("180")
+
+    assert signed_content(console, page)["net_mass_g"] == 180_000
+
+
+@pytest.mark.parametrize("is_joined", [False, True])
+def test_a_total_is_empty_while_an_item_lacks_its_part(console, computers, is_joined):
+    page = console.enter(computers, AGRO, "lodge")
+    invoice, packing = FILES["invoice.csv"] + b"Brush;960390;10;50\n", FILES["packing.csv"] + b"Brush;10;1;4\n"
+    drop(page, {"invoice.csv": invoice} if is_joined else {"invoice.csv": invoice, "packing.csv": packing})
+    page.get_by_role("button", name="Add an item").click()
+    field(page, "goods.2.hs").fill("392410")
+    field(page, "goods.2.description").fill("Bowl")
+    page.get_by_role("button", name=translate("en", "goods.remove", n=1)).click()
+    if is_joined:
+        upload(page, "#import", "packing.csv", packing)
+        page.click("#join-files")
+        expect(page.locator("main")).to_contain_text("Filled in from invoice.csv, packing.csv")
+
+    for name in ("gross_mass_g", "value.amount"):
+        expect(field(page, name)).to_have_value("")
+    for name in ("gross_mass_g", "value.amount", "packages"):
+        field(page, f"goods.1.{name}").fill("2")
+
+    content = signed_content(console, page)
+    assert (content["gross_mass_g"], content["value"]["amount"], content["packages"]) == (6_000, 5_200, 3)
+
+
+def test_the_review_says_that_remarks_on_a_file_ignore_edits(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, FILES)
+    sign(page)
+    go(page, "#/declarations")
+    go(page, "#/lodge")
+    page.fill("[name=subject]", "KZ-TYPED-2")
+    drop(page, FILES)
+    field(page, "goods.0.value.amount").fill("950")
+
+    page.click("[data-review]")
+
+    expect(page.locator(".review .tone-warning:has(.remarks)")).to_contain_text("do not reflect your edits")
+
+
+def test_cancel_asks_before_it_discards_a_draft(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    cancel = page.get_by_role("link", name="Cancel")
+    drop(page, FILES)
+    cancel.click()
+    page.click("[data-keep-draft]")
+    reload_once_stored(page, "original")
+
+    cancel.click()
+    page.click("[data-discard]")
+
+    wait_until(lambda: not page.evaluate(IS_STORED, "original"))
+    go(page, "#/lodge")
+    cancel.click()
+    expect(page).to_have_url(re.compile("#/declarations$"))

@@ -343,6 +343,7 @@ def test_drafts_go_with_cancel_and_with_an_erasure_of_their_subject(computers, c
     page.reload()
     expect(page.locator("[name=note]")).to_have_value("Aidar was told")
     page.get_by_role("link", name="Cancel").click()
+    page.click("[data-discard]")
     expect(page.locator("#next-step")).to_be_visible()
     assert stored(page, "drafts") == []
     write_draft()

@@ -75,6 +75,7 @@ def test_the_form_that_refuses_a_truck_asks_whether_the_lot_may_go_on(computers,
     expect(page.locator("[data-answer-lot]")).to_be_visible()
     expect(page.locator("[data-sign], .lot-question :checked")).to_have_count(0)
     page.locator("label.choice", has_text="The lot may go on").click()
+    expect(page.locator(".review-step").last).to_contain_text("Free trucks after an objection")
     expect(page.locator(".prediction[data-result=accepted]")).not_to_contain_text("NOT YET")
     confirm(page)
 

@@ -337,7 +337,7 @@ def test_the_review_names_the_truck_that_loses_its_release(computers, corridor, 
     warning = page.locator(".prediction-line", has_text="lose their release")
     expect(warning).to_contain_text(lot.plates[1])
     expect(warning).not_to_contain_text(lot.plates[0])
-    expect(warning).to_contain_text("press “Record an import declaration”, and then “Release the import”")
+    expect(warning).to_contain_text("press “Record an import declaration” under “Other actions”, and then “Release”")
 
 
 def answer_other_trucks(page, label):

@@ -15,7 +15,7 @@ import { session } from "../core/session.js";
 import { actionName, errorText, fieldName } from "../core/terms.js";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 import { useActivation } from "./activation.js";
-import { Badge, Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
+import { Badge, Button, Dialog, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
 import { useLotQuestions } from "./lot-question.js";
 import { InReview, KnownFiles, Payload } from "./payload.js";
@@ -115,6 +115,7 @@ export function Review({
       <p class="review-title">${t("review.title")}</p>
       <div class="review-content">${children}</div>
       ${lots.questions}
+      ${lots.freeings.map((freeing, at) => html`<div class="review-content"><${StatementSummary} statement=${freeing} stepsBefore=${statements.length + at} /></div>`)}
       <p class="muted">${t("review.signer", { name: signer })}</p>
       <div class="review-foot ${lots.questions.length ? "below-question" : ""}">
         ${lacking.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.too_early", { versions: lacking.join(", ") })} <code>comity upgrade plan</code><//>`}
@@ -192,9 +193,9 @@ export function Progress({ ids, onRetry, untilRecorded, children }) {
 
 /**
  * The action, its record, and every field of the very payload that will be signed.
- * @param {{ statement: Reviewed, children?: Content }} props
+ * @param {{ statement: Reviewed, stepsBefore?: number, children?: Content }} props
  */
-export function StatementSummary({ statement, children }) {
+export function StatementSummary({ statement, stepsBefore = 0, children }) {
   const { kind, subject, title, party, version, spelled, opened, sealedFiles } = statement;
   const known = useMemo(() => {
     const photos = (statement.files ?? []).map(({ hash, type, bytes }) => [hex(hash), new Blob([bytes], { type })]);
@@ -209,7 +210,7 @@ export function StatementSummary({ statement, children }) {
     const fields = Object.entries(step.payload)
       .filter(([name]) => !opened?.[name])
       .map(([name, value]) => [name, inWords(spelled?.[name], step.payload) ?? value]);
-    const label = steps.length > 1 ? t("review.step", { n: at + 1 }) : t("review.action");
+    const label = stepsBefore + steps.length > 1 ? t("review.step", { n: stepsBefore + at + 1 }) : t("review.action");
     return html`
       <div class="review-step">
         <${Facts} items=${[[label, html`<strong>${actionName(step.kind)}</strong>`]]} />
@@ -226,6 +227,32 @@ export function StatementSummary({ statement, children }) {
         ${Object.values(opened ?? {})}
       <//>
     <//>
+  `;
+}
+
+/**
+ * Discard a form and leave it. If anything was entered, now or in a restored draft, ask first.
+ * @param {{ form: FormState, href: string }} props
+ */
+function Cancel({ form, href }) {
+  const [isAsking, setAsking] = useState(false);
+  const discard = () => form.discard();
+  const ask = (/** @type {MouseEvent} */ event) => {
+    event.preventDefault();
+    setAsking(true);
+  };
+  const keep = () => setAsking(false);
+  const question = html`
+    <${Dialog} title=${t("form.discard.question")} onClose=${keep}>
+      <div class="actions">
+        <${Button} variant="primary" data-keep-draft onClick=${keep}>${t("form.discard.keep")}<//>
+        <${Button} variant="danger" data-discard href=${href} onClick=${discard}>${t("form.discard")}<//>
+      </div>
+    <//>
+  `;
+  return html`
+    <${Button} variant="quiet" href=${href} onClick=${form.isEdited || form.isSaved ? ask : discard}>${t("cancel")}<//>
+    ${isAsking && question}
   `;
 }
 
@@ -316,7 +343,7 @@ export function SignForm({
       ${children}
       <div class="actions form-actions">
         <${Button} type="submit" variant="primary" data-review>${t("review.open")}<//>
-        ${cancel && html`<${Button} variant="quiet" href=${cancel} onClick=${() => form.discard()}>${t("cancel")}<//>`}
+        ${cancel && html`<${Cancel} form=${form} href=${cancel} />`}
         ${form.draft && html`<span class="muted small ${form.isSaved ? "draft-note" : "no-draft-note"}">${t("form.draft_saved")}</span>`}
       </div>
     <//>

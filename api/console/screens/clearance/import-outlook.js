@@ -43,7 +43,11 @@ export function importOutlook(
   const [freed, unreleased] = [freed_trucks, lost_releases].map((mrns) =>
     mrns.map((mrn) => truckLabel(record.ucr, mrn)).join("; "),
   );
-  const steps = { record: t("declaration.do.declare_import"), release: t("declaration.do.release_import") };
+  const steps = {
+    record: t("declaration.do.declare_import"),
+    menu: t("actions.other"),
+    release: t("imports.release_import"),
+  };
   return {
     title: t("verdicts.after_signing"),
     isTrouble: lost_releases.length > 0 || verdicts.some(({ verdict }) => verdict.needs_attention),

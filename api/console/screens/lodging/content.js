@@ -70,19 +70,19 @@ function sumsOfItems({ content, currency }) {
 /**
  * Return the totals that follow a change of the items, by their paths in the content. A total follows as long as it is
  * their sum: one that somebody has typed differently is a statement of its own. While a cell is empty or unreadable
- * there is no sum, so the total stays, and `summed` remembers what it stood for.
+ * there is no sum, so the total is empty, and a null in `summed` says that it still follows.
  */
 export function followingTotals(before, after) {
   const [old, now] = [sumsOfItems(before), sumsOfItems(after)];
   const follows = (path) => {
     const total = totalOf(before.content, path);
-    if (total === undefined) return path === "gross_mass_g";
+    if (total === undefined) return path === "gross_mass_g" || before.summed?.[path] === null;
     return total === (old[path] ?? before.summed?.[path]);
   };
   const paths = Object.keys(now).filter(follows);
   return {
-    totals: paths.filter((path) => now[path] !== undefined).map((path) => [path, now[path]]),
-    summed: Object.fromEntries(paths.map((path) => [path, now[path] ?? old[path] ?? before.summed?.[path]])),
+    totals: paths.map((path) => [path, now[path]]),
+    summed: Object.fromEntries(paths.map((path) => [path, now[path] ?? null])),
   };
 }
 
@@ -194,11 +194,10 @@ export function withEdits(ofFiles, before) {
   if (!content.goods.length) content.goods = [{}];
   const values = { ...ofFiles, content, currency: currencyOf(content), summed: {} };
   // A total that was the items' sum stays their sum.
-  for (const [path, sum] of Object.entries(sumsOfItems(values))) {
-    const source = totalOf(typed, path) === undefined ? ofFiles : before;
-    if (totalOf(content, path) === undefined || !(path in followingTotals(source, source).summed)) continue;
-    const total = sum ?? totalOf(losesEdits ? ofFiles.content : content, path);
-    values.summed[path] = total;
+  for (const [path, total] of Object.entries(sumsOfItems(values))) {
+    const source = path.split(".")[0] in typed ? before : ofFiles;
+    if (!(path in followingTotals(source, source).summed)) continue;
+    values.summed[path] = total ?? null;
     Object.assign(
       content,
       path === "value.amount" ? { value: { ...content.value, amount: total } } : { [path]: total },

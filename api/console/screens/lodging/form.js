@@ -147,7 +147,7 @@ function withFollowingTotals(form) {
   return form.intercepted({ set });
 }
 
-/** Keep what the gateway has objected to, for as long as each field has the same value. */
+/** Keep what the gateway has objected to, until anything changes: another field may be the one at fault. */
 function useRefusals(form) {
   const refused = useRef(new Map());
   // The fields that show their own refusal.
@@ -155,14 +155,14 @@ function useRefusals(form) {
   const refusal = (name) => {
     marked.current.add(name);
     const found = refused.current.get(name);
-    if (!found || found.value !== form.get(name)) return false;
+    if (!found || found.values !== form.values) return false;
     const [, at] = name.match(/^content\.goods\.(\d+)/) ?? [];
     const key = { hs: "lodge.bad_hs", containers: "lodge.bad_container" }[name.match(/hs$|containers/)?.[0]];
-    const text = key ? t(key, { text: found.value }) : t("lodge.refused", { text: found.message });
+    const text = key ? t(key, { text: form.get(name) }) : t("lodge.refused", { text: found.message });
     return at ? t("goods.cell", { n: Number(at) + 1, what: text }) : text;
   };
   const refuse = (problems) => {
-    refused.current = new Map(problems.map(({ field, message }) => [field, { message, value: form.get(field) }]));
+    refused.current = new Map(problems.map(({ field, message }) => [field, { message, values: form.values }]));
     const cells = new Set(
       form.values.content.goods.flatMap((_, at) => COLUMNS.map(({ name }) => `content.goods.${at}.${name}`)),
     );

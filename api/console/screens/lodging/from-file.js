@@ -150,6 +150,7 @@ export function FromFile({ form, kind, initial }) {
     ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, beforeJoin: reading?.beforeJoin, isRecoded: true })} />`}
     <${Attached} form=${form} />
     <${Replaced} entries=${form.values.replaced} onUndo=${beforeFile.current && undo} />
+    ${reading?.isOpen && reading.beforeJoin && html`<${Notice}>${t("lodge.further.returns")}<//>`}
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />
   `;
