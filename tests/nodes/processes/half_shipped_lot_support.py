@@ -115,8 +115,7 @@ class FinishedLot(Lot):
     VERDICTS = ("yes", "no", "not_yet")
 
     def __init__(self, post):
-        self.post, self.ucr = post, TripScript.declare(post, 90)
-        self.trucks = [post.trip(self.ucr, "discharged") for _ in range(2)]
+        super().__init__(2, post=post, ucr=TripScript.declare(post, 90))
         self.declare(11, "cancel")
         self.assign(11, 1)
         self.trucks.append(post.trip(self.ucr, "discharged"))

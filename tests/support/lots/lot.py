@@ -11,9 +11,9 @@ def number(serial):
 
 
 class Lot:
-    def __init__(self, trucks=2, tonnes=None, post=None):
+    def __init__(self, trucks=2, tonnes=None, post=None, ucr=None):
         self.post = post or MemoryPost(9)
-        self.ucr = self.post.declare(tonnes or 30 * trucks)
+        self.ucr = ucr or self.post.declare(tonnes or 30 * trucks)
         self.trucks = [self.post.trip(self.ucr, "discharged") for _ in range(trucks)]
 
     def say(self, event, serial, who=CN, **fields):
