@@ -48,7 +48,8 @@ class Lot:
             separator = "：" if language == "zh" else ": "
             predicted = page.locator(".prediction-line", has_text=plate).last
             expect(predicted).to_contain_text(separator + translate(language, f"box.verdict.{verdict}"))
-        expect(page.locator("[data-sign], [data-answer-lot]")).to_be_in_viewport()
+        if not page.locator(".below-question").count():  # there the button must not cover the lot's question
+            expect(page.locator("[data-sign]")).to_be_in_viewport()
         confirm(page)
         assert certified_verdicts(self.corridor, self.mrns) == verdicts
         for plate, verdict in zip(self.plates, verdicts, strict=True):

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from comity._contracts.kernel.trip_references import request_id
+from comity._contracts.kernel.trip_references import reference_of, request_id
 from tests.support.browser.console import go, sign, upload
 from tests.support.browser.local_console import local_console
 from tests.support.contracts.corridor import make_kz_number
@@ -44,7 +44,7 @@ def test_a_departure_in_the_past_and_a_repeated_request_are_pointed_out(console,
     page.fill("[name=wanted_ms]", "2024-01-05T10:00")
     page.click("[data-review]")
 
-    expect(page.locator(".concerns li")).to_contain_text(["The departure is in the past", first])
+    expect(page.locator(".concerns li")).to_contain_text(["The departure is in the past", reference_of(first)])
 
 
 def test_a_half_typed_optional_date_is_not_left_out_silently(console, computers, lot):
