@@ -235,7 +235,7 @@ def test_the_docs_state_the_space_that_a_trucks_telemetry_needs(opened: Opener) 
         assert days == limits.quota_bytes // (trucks * day_bytes)
     assert f"{day_bytes / 1024**2:.1f} MiB a day" in STORAGE_PAGE.read_text()
     own_days = limits.participant_quota_bytes // day_bytes
-    assert f"4 GiB, which are {own_days} days" in STORAGE_PAGE.read_text()
+    assert f"4 GiB (`participant_quota_bytes`), or {own_days} days" in STORAGE_PAGE.read_text()
     assert min(own_days, limits.quota_bytes // (100 * day_bytes)) > limits.telemetry_days
 
 
