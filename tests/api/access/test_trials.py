@@ -261,6 +261,25 @@ async def test_a_decision_on_an_import_predicts_the_certificates_of_its_own_truc
             assert [(mrn, (await reader.assessment(CN, mrn)).in_order) for mrn, _ in predicted] == predicted
 
 
+@pytest.mark.parametrize("imports", [1, 2])
+async def test_all_trucks_lose_their_release_only_with_the_last_import_that_names_none(tmp_path, monkeypatch, imports):
+    monkeypatch.setattr(predicted_verdicts, "TRUCKS_JUDGED", 2)
+    post = WheatPost()
+    lot = post.export(tonnes=120)
+    post.health_certificate(lot)
+    trucks = [post.truck(lot) for _ in range(3)]
+    post.truck(lot, "planned")
+    numbers = [{"number": c.make_cn_number(900 + each)} for each in range(imports)]
+    for number in numbers:
+        post.do("declaration.declare_import", CN, lot, number)
+        post.do("declaration.release_import", CN, lot, number)
+    cancellation = ("declaration.cancel_import", lot, numbers[0] | {"reason_code": "data_error", "refused": False})
+
+    ((result,),) = await tried(post, tmp_path, CN, [cancellation])
+
+    assert result["lost_releases"] == (sorted(trucks) if imports == 1 else [])
+
+
 async def test_a_trial_names_the_import_that_the_contract_assigns(tmp_path):
     post = WheatPost()
     lot = post.export(tonnes=60)

@@ -7,7 +7,7 @@ from typing import Any
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.records import Model
-from comity._api.gateway.records.trip_filter import TripFilter, trip_page
+from comity._api.gateway.records.trip_filter import TripFilter, scan_trips, trip_page
 from comity._api.gateway.records.verdicts import TripVerdict, verdict_json
 from comity._api.gateway.routes.remote_state import evaluate_on_snapshot
 from comity._contracts.declaration.additions import CANCELLED
@@ -24,7 +24,6 @@ from comity._contracts.escort.record import (
     RETURNED,
     SEALED,
     SENT_BACK,
-    Movement,
     decode_movement,
     movement_key,
 )
@@ -35,7 +34,7 @@ from comity._ledger.cbor import encode
 from comity._ledger.statement import Statement
 
 TRUCKS_JUDGED = 50
-_NOT_DELIVERING = (PLANNED, LOADED, SEALED, ABORTED, RETURNED, SENT_BACK)
+_NOT_DELIVERING = (PLANNED, LOADED, SEALED, REFUSED, ABORTED, RETURNED, SENT_BACK)
 
 
 class PredictedVerdict(Model):
@@ -81,18 +80,25 @@ async def predicted_verdicts(
         ],
         "more_verdicts": following is not None or len(trucks) > len(judged),
         "freed_trucks": freed_trucks(before, after),
-        "lost_releases": _lost_releases(before, after, trucks),
+        "lost_releases": await _lost_releases(gateway, caller, before, after),
     }
 
 
-def _lost_releases(before: Declaration, after: Declaration, trucks: Sequence[Movement]) -> list[str]:
-    """Return the trucks whose released import is cancelled, although their goods are not refused."""
+async def _lost_releases(gateway: Gateway, caller: Principal, before: Declaration, after: Declaration) -> list[str]:
+    """Return the trucks whose released import is cancelled, although their goods are not refused.
+
+    The imports that name no truck stand together for those that have left and have no import of their own. While one of
+    them stays released, the record does not show which trucks the others had.
+    """
     in_force = {each.number for each in after.imports if each.state != CANCELLED}
-    named = {mrn for each in before.all_imports for mrn in each.movements or ()}
-    # An import that names no truck stands for those that have left and have no import of their own.
-    unnamed = {truck.plan.mrn for truck in trucks if truck.state not in _NOT_DELIVERING} - named
-    ended = (each for each in before.imports if is_approved(each, RELEASING) and each.number not in in_force)
-    released = {mrn for each in ended for mrn in (unnamed if each.movements is None else each.movements)}
+    ended = [each for each in before.imports if is_approved(each, RELEASING) and each.number not in in_force]
+    released = {mrn for each in ended for mrn in each.movements or ()}
+    has_unnamed_release = any(each.movements is None and is_approved(each, RELEASING) for each in after.imports)
+    if any(each.movements is None for each in ended) and not has_unnamed_release:
+        named = {mrn for each in before.all_imports for mrn in each.movements or ()}
+        trips = scan_trips(gateway, caller, TripFilter(ucr=after.ucr))
+        trucks = [decode_movement(listed.value) async for _, listed in trips if listed is not None]
+        released |= {truck.plan.mrn for truck in trucks if truck.state not in _NOT_DELIVERING} - named
     refused = {mrn for each in after.all_imports if each.state == CANCELLED for mrn in each.movements or ()}
     return sorted(released - refused)
 
