@@ -31,6 +31,7 @@ After an erasure:
 - Proofs, audits and corrections still work. The remaining commitments reveal nothing without their salts, so the
   declarant should delete its own copy of the values and salts (its *openings*).
 - The gateway refuses the erased files for ever. It accepts new files about the subject.
+- An unfinished upload that no statement names is erased only with its sender. It expires after an idle day.
 - The gateway's log of who opened sealed files keeps the UCR and the hashes.
 - Disclosures, downloads, printouts and [a connector's copies](docs/reference/connect.md#erasure) remain with those who
   have them. Unsigned drafts stay in officers' browsers until they are signed or cancelled.
@@ -132,7 +133,12 @@ class Eraser:
         result.holds = await self._holds_against(subjects, left)
         if result.holds:
             return "held"
-        unrecorded = {*left, *map(bytes.fromhex, result.deleted), *await self._unrecorded(subjects[-1])}
+        interrupted = await self._unrecorded(subjects[-1])
+        for sha256 in interrupted:
+            await self._attachments.discard_parts(sha256)
+        if is_participant_id(subjects[-1]):
+            await self._attachments.discard_parts_from(subjects[-1])
+        unrecorded = {*left, *map(bytes.fromhex, result.deleted), *interrupted}
         await in_storage_thread(self._attachments.store._index.mark_erasing, subjects[-1], unrecorded)
         while left:
             result.in_doubt = [left[-1].hex()]  # a call that fails or times out may still have deleted it

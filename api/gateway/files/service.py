@@ -439,11 +439,21 @@ class AttachmentService:
         """
         guard = partial(self._holds.records.unchanged, holds_version)
         was_here = await in_file_thread(self.store.delete, sha256, absent=absent, guard=guard)
-        if self._parts is not None and (was_here or absent):
-            await in_file_thread(self._parts.erase, sha256)
-        if self._copier is not None and (was_here or absent):
-            await in_storage_thread(self._copier.forget, sha256)
+        if was_here or absent:
+            await self.discard_parts(sha256)
         return was_here
+
+    async def discard_parts(self, sha256: bytes) -> None:
+        """Drop the unfinished uploads and copies of a deleted file. Raises OSError."""
+        if self._parts is not None:
+            await in_file_thread(self._parts.erase, sha256)
+        if self._copier is not None:
+            await in_storage_thread(self._copier.forget, sha256)
+
+    async def discard_parts_from(self, participant: str) -> None:
+        """Drop a participant's unfinished uploads. Raises OSError."""
+        if self._parts is not None:
+            await in_file_thread(self._parts.erase_from, participant)
 
     async def require(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the files that a statement names are present, or the statement is already on the log.

@@ -53,6 +53,12 @@ class UploadParts:
             if upload[0] == sha256:
                 self._files.discard(*upload)
 
+    def erase_from(self, participant: str) -> None:
+        """Drop what one sender has uploaded of any file."""
+        for sha256, source in self._uploads():
+            if source == _source_of(participant):
+                self._files.discard(sha256, source)
+
     def _uploads(self) -> list[tuple[bytes, str]]:
         return self._files.listed() if self._shared is not None or exists(self._directory) else []
 

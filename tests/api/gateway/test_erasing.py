@@ -4,7 +4,6 @@ import asyncio
 import base64
 import errno
 import time
-from functools import partial
 from unittest.mock import Mock
 
 import pytest
@@ -245,16 +244,42 @@ async def test_the_next_run_records_the_files_of_an_interrupted_one_that_no_stat
     assert (await plan_of(people, TRUCK)).recorded == result.recorded
 
 
+async def upload_part(running):
+    headers = {**running.auth(TRUCK), "content-type": TELEMETRY.media_type}
+    where = {"offset": 0, "size_bytes": len(LATER)}
+    path = f"/v1/attachments/{sha(LATER)}/parts"
+    return (await running.http.put(path, params=where, content=LATER[:-1], headers=headers)).status_code
+
+
+def has_parts(running):
+    return any((running.gateway.attaching.store._limits.directory / "uploading").iterdir())
+
+
 async def test_an_unfinished_upload_is_erased_too(trip):
     name(trip, MRN, LATER)
-    headers = {**trip.auth(TRUCK), "content-type": TELEMETRY.media_type}
-    where = {"offset": 0, "size_bytes": len(LATER)}
-    upload = partial(trip.http.put, f"/v1/attachments/{sha(LATER)}/parts", params=where, headers=headers)
-    await upload(content=LATER[:-1])
-    uploads = trip.gateway.attaching.store._limits.directory / "uploading"
-    assert any(uploads.iterdir())
+    await upload_part(trip)
+    assert has_parts(trip)
 
     await carry_out(trip, await signed_plan(trip))
 
-    assert (await upload(content=LATER[:-1])).status_code == 410
-    assert not any(uploads.iterdir())
+    assert await upload_part(trip) == 410
+    assert not has_parts(trip)
+
+
+async def test_the_next_run_erases_the_unfinished_upload_of_a_file_whose_deletion_was_interrupted(people, monkeypatch):
+    name(people, MRN, LATER)
+    await upload_part(people)
+    with monkeypatch.context() as outage:
+        outage.setattr(people.gateway.attaching.store._blobs, "purge", Mock(side_effect=OSError(errno.EIO, "I/O")))
+        assert (await carry_out(people, await signed_plan(people))).state == "interrupted"
+
+    assert (await carry_out(people, await signed_plan(people))).state == "erased"
+    assert not has_parts(people)
+
+
+@pytest.mark.parametrize(("subject", "is_kept"), [(TRUCK, False), (DECLARANT, True)])
+async def test_an_unfinished_upload_that_no_statement_names_is_erased_with_its_sender(trip, subject, is_kept):
+    await upload_part(trip)
+
+    assert (await carry_out(trip, await signed_plan(trip, subject))).state == "erased"
+    assert has_parts(trip) == is_kept

@@ -1,18 +1,20 @@
 """Whole gateways of one authority on PostgreSQL and S3: any of them answers, and an outage costs only what needs it."""
 
 import asyncio
+import base64
 import threading
 import time
 from collections import Counter
 from contextlib import AsyncExitStack, closing, contextmanager
 from dataclasses import replace
 from functools import partial
+from unittest.mock import Mock
 
 import psycopg
 import pytest
 
 from comity._api.client.async_http import AsyncClient
-from comity._api.documents.attachments.erasure import sign_request
+from comity._api.documents.attachments.erasure import sign_done, sign_request
 from comity._api.documents.attachments.holds import sign_hold, sign_lift
 from comity._api.documents.attachments.kinds import PHOTO
 from comity._api.gateway import metrics
@@ -42,6 +44,7 @@ from tests.api.gateway.document_support import (
 )
 from tests.api.gateway.storage.administration_support import cluster
 from tests.api.gateway.storage.relay_support import relay_to
+from tests.api.gateway.storage.seaweed_support import VERSIONED
 from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import MRNS, OTHER_UCR, UCR, movement, put_movement
 from tests.support.lanes.lane_status import status_of
@@ -620,3 +623,32 @@ async def test_an_idle_gateway_notices_an_old_dump_and_protects_a_file_that_the_
         await asyncio.to_thread(cluster.load, dump)
         await corridor.clock.advance_until(eventually(lambda: storage_up(one), lambda _: one.metric("deletion_paused")))
         await eventually(lambda: listed(one, "holds"), lambda holds: len(holds) == 2)
+
+
+async def erase(side, subject):
+    files = (await side.get(KZ_OFFICER, f"/v1/erasures/plan?about={subject}")).json()["files"]
+    scope = {"iss": KZ_OFFICER, "subject": subject, "authority": KZ, "now_s": int(time.time())}
+    done = sign_done(
+        side.corridor.people[KZ_OFFICER], erased=[bytes.fromhex(each["sha256"]) for each in files], **scope
+    )
+    body = {"statements": [base64.b64encode(each.raw).decode() for each in done]}
+    return (await side.http.post("/v1/erasures/carry-out", json=body, headers=side.auth(KZ_OFFICER))).json()
+
+
+async def test_the_other_gateway_finishes_an_interrupted_erasure_and_leaves_no_version_or_part(
+    pair, shared, seaweed, monkeypatch
+):
+    one, two = pair
+    await one.put(GATE, PHOTO, PICTURE)
+    headers = one.auth(GATE) | {"content-type": PHOTO.media_type}
+    await one.http.put(f"/v1/attachments/{sha(b'other')}/parts?size_bytes=99", content=PICTURE, headers=headers)
+    parts = two.gateway.attaching._parts
+    assert parts._uploads()
+    monkeypatch.setattr(one.gateway.attaching.store._blobs, "purge", Mock(side_effect=OSError("an outage")))
+    assert (await erase(one, GATE))["state"] == "interrupted"
+
+    result = await erase(two, GATE)
+
+    assert (result["state"], result["deleted"]) == ("erased", [sha(PICTURE)])
+    assert not [each for each in seaweed.versions(VERSIONED, shared.bucket.prefix) if each.endswith(sha(PICTURE))]
+    assert not parts._uploads()
