@@ -99,6 +99,10 @@ class LinkedNetwork:
         return [sign(key, "declaration.lodge", name, *large_lodging(n, home, partner)).raw for n in range(count)]
 
 
+def _has_majority_only_on_request(program: Path) -> bool:
+    return any("majority: bool" in source.read_text() for source in program.glob("nodes/**/rehearsal_network.py"))
+
+
 @contextlib.asynccontextmanager
 async def running(
     program: Path | None,
@@ -109,8 +113,8 @@ async def running(
 ) -> AsyncIterator[LinkedNetwork]:
     """Run the validators and gateways of a release, or of this checkout. `configure` may change their files first."""
     options = shape.init_options()
-    if program is not None:
-        options["majority"] = True  # earlier releases have it only on request
+    if program is not None and _has_majority_only_on_request(program):
+        options["majority"] = True
     network = await asyncio.to_thread(network_made_by, program, directory, contracts, **options)
     configure(network)
     processes, gateways = ValidatorProcesses(network), []
