@@ -11,7 +11,13 @@ from comity._contracts.registry.record import REVOKED, Participant, load_partici
 from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.statement import Statement
 
-_PLACING_KINDS = ("registry.enrol", "registry.assign_post", "registry.assign_steps")
+_PLACING_KINDS = (
+    "registry.enrol",
+    "registry.rotate",
+    "registry.change_roles",
+    "registry.assign_post",
+    "registry.assign_steps",
+)
 
 
 class Yard(NamedTuple):
@@ -46,11 +52,13 @@ def placed_yard(working: WorkingSet, statement: Statement) -> Yard | None:
     if signer is None or REGISTRAR not in signer.roles or not is_valid_payload(statement):
         return None
     record = load_participant(working, statement.sub)
-    if (record is None) != (statement.kind == "registry.enrol"):  # an enrolment of a known id only adds a key
+    if (record is None) != (statement.kind == "registry.enrol"):  # execution rejects these
         return None
-    before = {} if record is None else _fields_of(record)
-    yard = yard_of(statement.sub, {**before, **statement.payload})
-    return None if before and yard == yard_of(statement.sub, before) else yard
+    if record is None:
+        return yard_of(statement.sub, statement.payload)
+    yard = yard_of(record.id, {**_fields_of(record), **statement.payload})
+    # A yard whose keys are all revoked has given up its place, and takes it anew with its next key.
+    return None if yard in enrolled_yards([record]) else yard
 
 
 def rival_of(yard: Yard, others: Iterable[Yard]) -> str | None:

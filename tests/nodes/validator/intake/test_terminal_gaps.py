@@ -97,6 +97,29 @@ def test_a_place_belongs_to_one_firm():
     assert f"belongs to the firm of {NAME}" in place_refusal(post, "kz/rival/scale", "assign_post", moved)
 
 
+NEW_KEY = {"key": c.key_of("kz/agro/spare").cose_key}
+WHY = {"reason": "The lease has changed."}
+
+
+@pytest.mark.parametrize(
+    ("leaving", "returning"),
+    [
+        (("revoke_all", WHY), ("rotate", NEW_KEY)),
+        (("change_roles", {"roles": ["carrier"]} | WHY), ("change_roles", STEPLESS | WHY)),
+    ],
+)
+def test_a_yard_returns_to_its_place_only_while_that_is_free(leaving, returning):
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(YARD))
+    post.must(f"registry.{leaving[0]}", KZ_REGISTRAR, NAME, leaving[1])
+    assert place_refusal(post, NAME, *returning) is None
+
+    post.must("registry.enrol", KZ_REGISTRAR, "kz/rival/scale", {"key": c.key_of("kz/rival/scale").cose_key, **YARD})
+
+    assert "belongs to the firm of kz/rival/scale" in place_refusal(post, NAME, *returning)
+    post.must(f"registry.{returning[0]}", KZ_REGISTRAR, NAME, returning[1])  # only the intake stands in its way
+
+
 @pytest.mark.parametrize("kind", ["kz/scale-", "kz/terminal/firm-", "kz/yard/firm-", "kz/lane/yard-"])
 def test_a_place_is_taken_while_its_enrolment_is_being_ordered(kind):
     post = IndexedPost()
