@@ -1,7 +1,7 @@
 """Verifies each file in a gateway's ZIP file of crossing certificates, without unpacking it."""
 
 import zlib
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from os import SEEK_END
 from pathlib import Path
@@ -19,6 +19,7 @@ from comity._nodes.exit_status import EXIT_UNAVAILABLE
 _INDEX, _MISSING = "index.csv", "missing.txt"
 # One more than any verifiable file may have, so that a larger one is refused for its size.
 _READ_BYTES = max(kind.max_bytes for kind in KINDS) + 1
+_WORST_FIRST = ("invalid", "no", "open", "yes")
 _SHOWN_CHARS = 2000
 _END_BYTES = 22 + 0x10000  # the end record, and the longest comment
 
@@ -69,18 +70,22 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
             yield shown, _verify_member(member.filename, data, context)
 
 
-def total_line(file: Path, members: Sequence[Verification], language: str) -> str:
-    """Count a ZIP file's members by their verdicts. That of an outdated certificate is no longer known."""
-    counts = Counter(_standing(each) for each in members)
-    numbers = {name: counts.pop(name, 0) for name in ("yes", "no", "invalid")}
-    return translate(language, "bundle.total", file=str(file), all=len(members), open=counts.total(), **numbers)
+def total_line(file: Path, members: Sequence[tuple[Path, Verification]], language: str) -> str:
+    """Count a ZIP file's trips by the worst verdict of their files. That of an outdated certificate is not known."""
+    standings = defaultdict(set)
+    for name, member in members:
+        standings[name.stem].add(_standing(member))
+    counts = Counter(min(found, key=_WORST_FIRST.index) for found in standings.values())
+    numbers = {name: counts[name] for name in _WORST_FIRST}
+    return translate(language, "bundle.total", file=str(file), all=len(standings), **numbers)
 
 
 def _standing(member: Verification) -> str:
     if not member.holds:
         return "invalid"
-    is_outdated_yes = (member.assessment.in_order, member.assessment.current) == ("yes", "no")
-    return "outdated" if is_outdated_yes else str(member.assessment.in_order)
+    if member.assessment.in_order == "no":
+        return "no"
+    return "yes" if member.assessment.in_order == "yes" and member.assessment.current != "no" else "open"
 
 
 def _verify_member(name: str, data: bytes, context: Context) -> Verification:

@@ -211,7 +211,7 @@ def report(
     from comity._contracts.proofs.file_verifier import all_not_checked
     from comity._nodes.cli.proofs.certificate_bundle import total_line
 
-    bundles = {path: members for path in named if (members := [each for file, each in found if path in file.parents])}
+    bundles = {path: members for path in named if (members := [each for each in found if path in each[0].parents])}
     not_checked = all_not_checked([each for _, each in found])
     if as_json:
         proofs = [_as_json(file, each, language) for file, each in found]

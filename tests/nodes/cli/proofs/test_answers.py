@@ -111,7 +111,7 @@ def test_an_archive_is_referred_to_the_audit(verify, tmp_path):
 @pytest.mark.parametrize(
     ("members", "status", "printed"),
     [
-        ({"index.csv": b"MRN"}, 0, "files: 1; in order: 1; not in order: 0"),
+        ({"index.csv": b"MRN"}, 0, "trips: 1; in order: 1; not in order: 0"),
         ({"no/{no}.crossing": "no"}, 1, ".crossing: is not shown to be in order"),
         ({"26KZ1.crossing": "yes"}, 1, "expected the certificate of 26KZ1"),
         ({"missing.txt": b"26KZ1: no validator answers"}, 1, "26KZ1: no validator answers"),
@@ -149,19 +149,21 @@ def test_a_zip_file_lists_only_what_is_not_in_order_and_ends_with_a_total(verify
     assert [answer for answer, name in names.items() if f"{name}: crossing" in brief] == ["no", "not_yet"]
     assert f"{tmp_path / 'yes'}: crossing" in brief
     assert brief.endswith(
-        f"{file}: files: 4; in order: 1; not in order: 1; not yet, or not shown: 1; not verified: 1\n"
+        f"{file}: trips: 2; in order: 0; not in order: 1; not yet, or not shown: 0; not verified: 1\n"
     )
     assert f"{names['yes']}: crossing" in verbose
     assert len(json.loads(verify("month.zip", "--json").stdout)["proofs"]) == 4
 
 
-def test_the_total_does_not_count_an_outdated_certificate_as_in_order():
+def test_the_total_counts_trips_and_none_with_an_outdated_certificate_as_in_order():
     def member(current):
         return SimpleNamespace(holds=True, assessment=SimpleNamespace(in_order="yes", current=current))
 
-    total = total_line(Path("month.zip"), [member("yes"), member("no")], "en")
+    files = {"a.cbor": "yes", "a.pdf": "yes", "b.cbor": "yes", "b.pdf": "no"}
 
-    assert "in order: 1; not in order: 0; not yet, or not shown: 1" in total
+    total = total_line(Path("month.zip"), [(Path(name), member(current)) for name, current in files.items()], "en")
+
+    assert "trips: 2; in order: 1; not in order: 0; not yet, or not shown: 1" in total
 
 
 @pytest.mark.parametrize("kept_bytes", [2, 500, -1])
