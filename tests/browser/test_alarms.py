@@ -70,6 +70,20 @@ def test_a_harmless_alarm_is_settled_in_six_clicks(corridor, computers, tmp_path
     assert (finding["verdict"], finding["reason"]) == ("misread", "Potash fertiliser")
 
 
+def test_the_reason_of_a_harmless_alarm_waits_for_a_later_answer(corridor, computers, tmp_path):
+    trip = at_the_border(corridor, "KZ/619LTR18")
+    page = computers.enter(corridor)
+    with alarm_at_lane(corridor, tmp_path, trip, 9, "optional"):
+        dialog = name_the_truck(page, "619LTR18", "Harmless: release the truck")
+        page.fill("[name=alarm-reason]", "Potash fertiliser")
+        dialog.get_by_role("button", name="Close the alarm").click()
+        dialog.get_by_role("button", name="Answer later").click()
+
+        page.click(f".lane-case[data-movement='{trip.mrn}'] [data-answer][aria-disabled=false]")
+
+        expect(dialog.locator("[name=reason]")).to_have_value("Potash fertiliser")
+
+
 def test_the_truck_of_a_real_alarm_stays_after_its_finding_is_confirmed_until_the_hold_is_lifted(
     corridor, computers, tmp_path
 ):

@@ -28,6 +28,9 @@ def test_the_task_shows_the_objection_and_frees_the_trucks(computers, console, c
 
     page.get_by_text("Free trucks after an objection").first.click()
     expect(page.locator("#decision")).to_contain_text(returned)
+    page.get_by_role("link", name="Cancel", exact=True).click()  # nothing was entered, so it does not ask
+    expect(page.locator("#decision")).to_have_count(0)
+    page.get_by_text("Free trucks after an objection").first.click()
     expect(page.locator("#decision")).to_contain_text(waiting)
     page.locator("label.choice", has_text=choice).click()
     post.trip(ucr, "started")  # the lot goes on meanwhile

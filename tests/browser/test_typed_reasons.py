@@ -40,6 +40,50 @@ def test_a_reason_to_lift_comes_back_with_its_tick_and_not_for_other_holds(conso
     expect(page.locator("[name=hold-reason]")).to_have_value("")
 
 
+def test_a_dialog_asks_before_it_drops_a_typed_reason(console, computers):
+    mrn = console.post.trip(console.post.declare(), "started")
+    for note in ("Permit", "Fine"):
+        signed_hold(console, mrn, note)
+    page = console.enter(computers, KZ, f"movement/{mrn}")
+    reason, cancel = page.locator("[name=hold-reason]"), page.locator("[data-close]")
+    page.click("button#hold")
+    reason.fill("It has arrived")
+
+    for leave in (cancel.click, page.locator("dialog .card-head button").click, lambda: page.keyboard.press("Escape")):
+        leave()
+        page.click("[data-keep-draft]")
+        expect(reason).to_be_visible()
+        expect(reason).to_have_value("It has arrived")
+    cancel.click()
+    page.click("[data-discard]")
+
+    page.click("button#hold")
+    expect(reason).to_have_value("")
+    cancel.click()
+    expect(page.locator("dialog")).to_have_count(0)
+
+
+def test_a_dialog_asks_during_its_review_but_not_once_it_is_signed(console, computers):
+    mrn = console.post.trip(console.post.declare(), "at_border")
+    console.post.do("read", GATE, mrn, console.post.weighed(mrn, 40))
+    status = status_of(mrn)
+    status["trucks"][0] |= {"in_lane": True, "action": "wait", "why": "finding", "photos": []}
+    console.gateway.report(status)
+    page = console.enter(computers, KZ, "lanes")
+    page.click("[data-answer][aria-disabled=false]")
+    page.check("[data-name=verdict][value=misread]")
+    give_reason(page, "data_error")
+    page.click("[data-review]")
+    expect(page.locator("[data-sign]")).to_be_visible()
+
+    page.keyboard.press("Escape")
+    page.click("[data-keep-draft]")
+    confirm(page)
+    page.keyboard.press("Escape")
+
+    expect(page.locator("dialog")).to_have_count(0)
+
+
 def test_an_unsigned_reason_to_resume_is_not_offered_for_a_later_hold(console, computers):
     mrn = console.post.trip(console.post.declare(), "started")
     for note in ("Permit", "Fine"):
@@ -99,7 +143,7 @@ def test_an_alarms_truck_and_reason_come_back_but_not_for_another_truck(console,
     expect(page.locator("[name=alarm-truck]")).to_have_value("417BKA18")
     review()
     expect(page.locator("[name=alarm-reason]")).to_have_value("Caesium")
-    page.keyboard.press("Escape")
+    lock_and_unlock(page)
     page.fill("[name=alarm-truck]", "KZ/555XYZ18")
     review()
     expect(page.locator("[name=alarm-reason]")).to_have_value("")

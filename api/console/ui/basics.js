@@ -8,11 +8,14 @@ import { href, recordHref } from "../core/router.js";
 import { session } from "../core/session.js";
 import { plainSubject } from "../core/signing.js";
 import { errorText } from "../core/terms.js";
-import { useEffect, useId, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
+import { useContext, useEffect, useId, useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import ICONS from "../vendor/icons.js";
-import { h } from "../vendor/preact.js";
+import { createContext, h } from "../vendor/preact.js";
 
-/** @import { Attributes, Content } from "../core/html.js" */
+/**
+ * @import { Attributes, Content } from "../core/html.js"
+ * @import { FormState } from "./form.js"
+ */
 
 /** @typedef {"neutral" | "info" | "success" | "warning" | "danger"} Tone */
 
@@ -198,24 +201,50 @@ export function Steps({ steps, reached, tone = "success" }) {
   return html`<ol class="steps">${steps.map(step)}</ol>`;
 }
 
+/** The forms of the enclosing dialog, and the way to close it. */
+export const InDialog = createContext(/** @type {{ forms: Set<FormState>, close: () => void } | null} */ (null));
+
 /**
- * A modal dialog, open while it is rendered.
+ * A modal dialog, open while it is rendered. If anything was entered in one of its forms, it asks before it closes.
  * @param {{ title: Content, onClose: () => void, wide?: boolean, children?: Content }} props
  */
 export function Dialog({ title, onClose, wide, children }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const id = useId();
+  const [inside] = useState({ forms: /** @type {Set<FormState>} */ (new Set()), close: () => dialog.current?.close() });
+  const [timesAsked, setTimesAsked] = useState(0);
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  const entered = () => [...inside.forms].filter((form) => form.hasEntries);
+  // A page cannot always keep Escape from closing a dialog, so the dialog opens again instead.
+  const closed = () => {
+    if (!entered().length) return onClose();
+    dialog.current?.showModal();
+    setTimesAsked(timesAsked + 1);
+  };
+  const discard = () => Promise.all(entered().map((form) => form.discard())).then(onClose);
   return html`
-    <dialog ref=${dialog} class=${classes("dialog", wide && "wide")} aria-labelledby=${id} onClose=${onClose}>
+    <dialog ref=${dialog} class=${classes("dialog", wide && "wide")} aria-labelledby=${id} onClose=${closed}>
       <div class="card-head">
         <h2 id=${id}>${title}</h2>
-        <${Button} variant="quiet" icon="x" aria-label=${t("close")} onClick=${() => dialog.current?.close()} />
+        <${Button} variant="quiet" icon="x" aria-label=${t("close")} onClick=${inside.close} />
       </div>
-      <div class="card-body">${children}</div>
+      <div class="card-body"><${InDialog.Provider} value=${inside}>${children}<//></div>
     </dialog>
+    ${timesAsked > 0 && html`<${DiscardQuestion} key=${timesAsked} onKeep=${() => setTimesAsked(0)} onDiscard=${discard} />`}
   `;
 }
+
+export const CancelDialog = () => html`<${Button} data-close onClick=${useContext(InDialog)?.close}>${t("cancel")}<//>`;
+
+/** @param {{ href?: string, onKeep: () => void, onDiscard: () => unknown }} props */
+export const DiscardQuestion = ({ href, onKeep, onDiscard }) => html`
+  <${Dialog} title=${t("form.discard.question")} onClose=${onKeep}>
+    <div class="actions">
+      <${Button} variant="primary" data-keep-draft onClick=${onKeep}>${t("form.discard.keep")}<//>
+      <${Button} variant="danger" data-discard href=${href} onClick=${onDiscard}>${t("form.discard")}<//>
+    </div>
+  <//>
+`;
 
 /**
  * A button that opens a list of links or buttons.

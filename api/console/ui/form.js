@@ -3,7 +3,8 @@
 import { openDraft } from "../core/drafts.js";
 import { html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
-import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
+import { useContext, useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
+import { InDialog } from "./basics.js";
 
 /**
  * @import { Content } from "../core/html.js"
@@ -53,6 +54,8 @@ export class FormState {
   isUntouched = true;
   /** Whether something was entered since the form opened. */
   isEdited = false;
+  /** Whether leaving would lose something that was entered, now or in a restored draft. */
+  hasEntries = false;
 
   /**
    * @param {string} id
@@ -118,6 +121,7 @@ export class FormState {
   }
 
   async save() {
+    this.hasEntries = Object.keys(this.values).length > 0;
     if (!(await this.draft?.write(this.values))) return;
     this.isSaved = true;
     this.render();
@@ -125,6 +129,7 @@ export class FormState {
 
   /** Delete the stored draft. */
   async discard() {
+    this.hasEntries = false;
     this.isSaved = false;
     await this.draft?.remove();
   }
@@ -176,7 +181,8 @@ export function useForm(initial = {}, draftName = "") {
   );
   useLayoutEffect(() => {
     form.draft?.read().then((values) => {
-      if (values) Object.assign(form, { values, isSaved: true, isUntouched: false });
+      if (values)
+        Object.assign(form, { values, isSaved: true, isUntouched: false, hasEntries: Object.keys(values).length > 0 });
       form.isReady = true;
       form.render();
     });
@@ -198,6 +204,12 @@ export function useCheck(form, name, check) {
   });
   return form.errorOf(name);
 }
+
+/**
+ * Have the enclosing dialog, if any, ask before it drops this form's entries. That lasts through the form's review.
+ * @param {FormState} form
+ */
+export const useGuardInDialog = (form) => useContext(InDialog)?.forms.add(form);
 
 /** @param {{ form: FormState }} props */
 function ErrorSummary({ form }) {
@@ -233,6 +245,7 @@ function ErrorSummary({ form }) {
  * @param {{ form: FormState, onSubmit: (values: FormValues) => unknown, children?: Content }} props
  */
 export function Form({ form, onSubmit, children }) {
+  useGuardInDialog(form);
   const isBusy = useRef(false);
   /** @param {SubmitEvent} event */
   const submit = async (event) => {

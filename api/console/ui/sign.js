@@ -15,7 +15,7 @@ import { session } from "../core/session.js";
 import { actionName, errorText, fieldName } from "../core/terms.js";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 import { useActivation } from "./activation.js";
-import { Badge, Button, Dialog, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
+import { Badge, Button, DiscardQuestion, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
 import { useLotQuestions } from "./lot-question.js";
 import { InReview, KnownFiles, Payload } from "./payload.js";
@@ -236,23 +236,15 @@ export function StatementSummary({ statement, stepsBefore = 0, children }) {
  */
 function Cancel({ form, href }) {
   const [isAsking, setAsking] = useState(false);
-  const discard = () => form.discard();
-  const ask = (/** @type {MouseEvent} */ event) => {
+  /** @param {MouseEvent} event */
+  const cancel = (event) => {
+    if (!form.hasEntries) return form.discard();
     event.preventDefault();
     setAsking(true);
   };
-  const keep = () => setAsking(false);
-  const question = html`
-    <${Dialog} title=${t("form.discard.question")} onClose=${keep}>
-      <div class="actions">
-        <${Button} variant="primary" data-keep-draft onClick=${keep}>${t("form.discard.keep")}<//>
-        <${Button} variant="danger" data-discard href=${href} onClick=${discard}>${t("form.discard")}<//>
-      </div>
-    <//>
-  `;
   return html`
-    <${Button} variant="quiet" href=${href} onClick=${form.isEdited || form.isSaved ? ask : discard}>${t("cancel")}<//>
-    ${isAsking && question}
+    <${Button} variant="quiet" href=${href} onClick=${cancel}>${t("cancel")}<//>
+    ${isAsking && html`<${DiscardQuestion} href=${href} onKeep=${() => setAsking(false)} onDiscard=${() => form.discard()} />`}
   `;
 }
 

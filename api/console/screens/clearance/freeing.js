@@ -22,7 +22,9 @@ function useObjections(form, ucr) {
     // This also runs on a return from the review, which must keep the choice and any error.
     const seen = form.get(SEEN);
     const isNew = data && (data.objections !== seen?.objections || data.handover !== seen?.handover);
-    if (isNew) form.replace({ ...form.values, [SEEN]: data, [EXTENT]: undefined });
+    if (!isNew) return;
+    form.fill(SEEN, data);
+    form.fill(EXTENT, undefined);
   }, [data?.objections, data?.handover]);
   return form.get(SEEN);
 }

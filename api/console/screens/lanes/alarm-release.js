@@ -1,5 +1,6 @@
 // What an officer signs to let the truck of a harmless alarm go.
 
+import { openDraft } from "../../core/drafts.js";
 import { get } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { submit } from "../../core/outbox.js";
@@ -18,12 +19,22 @@ async function findingsOf({ lane, visit }, mrn, text) {
   return open.length || isConfirmed ? open : undefined;
 }
 
+const answerDraft = (mrn) => openDraft(`escort.answer/${mrn}`);
+
+/** The reason waits in the draft of the answer's form, in case the officer does not sign now. */
+async function keepForAnswer(mrn, reason, open = []) {
+  const earlier = await answerDraft(mrn).read();
+  const reasons = [earlier?.reason, reason].filter(Boolean);
+  await answerDraft(mrn).write({ findings: open.map(({ number }) => number), ...earlier, reason: reasons.join("; ") });
+}
+
 /** Wait for the lane's findings, and return the statements to sign. Return null if the ledger does not get them. */
 export async function releaseStatements(alarm, { trips, finding, stands_in_for }, reason) {
   const statements = [];
   for (const { mrn, vehicle } of trips) {
     // The alarm is closed by now, so a failed request must not lead back to its form.
     const open = await poll(() => findingsOf(alarm, mrn, finding).catch(() => undefined));
+    if (open?.length !== 0) await keepForAnswer(mrn, reason, open);
     if (!open) return null;
     const about = { subject: mrn, title: `${vehicleName(vehicle)} · ${mrn}` };
     // A confirmed finding would stay on the certificate as a fault of the crossing.
@@ -52,6 +63,7 @@ export function Release({ statements, onLater, children }) {
   const sign = async () => {
     const signed = [];
     for (const statement of statements) signed.push((await submit(statement)).id);
+    for (const { kind, subject } of statements) if (kind === "escort.answer") answerDraft(subject).remove();
     setIds(signed);
   };
   return html`

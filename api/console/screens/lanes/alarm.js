@@ -5,7 +5,18 @@ import { removeDraftsAbout } from "../../core/drafts.js";
 import { GatewayError, get } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
 import { Observable, useObservable } from "../../core/observable.js";
-import { ActionButton, Button, Dialog, ErrorNotice, Facts, html, Notice, useAction, useForm } from "../../ui/index.js";
+import {
+  ActionButton,
+  Button,
+  CancelDialog,
+  Dialog,
+  ErrorNotice,
+  Facts,
+  html,
+  Notice,
+  useAction,
+  useForm,
+} from "../../ui/index.js";
 import { useEffect } from "../../vendor/hooks.js";
 import { Release, releaseStatements } from "./alarm-release.js";
 import { ReasonInput } from "./hold-dialog.js";
@@ -55,7 +66,7 @@ function Confirmation({ choice, onClose }) {
   const form = useForm({}, `alarm.close/${visitKey(choice.alarm)}/${choice.truck?.name}/${choice.harmless}`);
   const { run, busy, error, result } = useAction(async () => {
     const closed = await closeAlarm(choice, form.get("reason")?.trim() ?? "");
-    if (closed.tone !== "danger") await removeDraftsAbout([visitKey(choice.alarm)]);
+    if (closed.tone !== "danger") await Promise.all([form.discard(), removeDraftsAbout([visitKey(choice.alarm)])]);
     return closed;
   });
   if (!form.isReady) return null;
@@ -79,7 +90,7 @@ function Confirmation({ choice, onClose }) {
       <p class="muted">${t("alarm.reopens")} ${t("alarm.next_truck")}</p>
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
-        <${Button} data-close onClick=${() => form.discard().then(onClose)}>${t("cancel")}<//>
+        <${CancelDialog} />
         <${Button} type="submit" variant="primary" data-order="close_alarm" aria-busy=${busy}>${t("alarm.close")}<//>
       </div>
     </form>

@@ -12,6 +12,7 @@ import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import {
   Button,
+  CancelDialog,
   CheckboxField,
   Dialog,
   ErrorNotice,
@@ -21,6 +22,7 @@ import {
   Review,
   useAction,
   useForm,
+  useGuardInDialog,
 } from "../../ui/index.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
 import {
@@ -71,14 +73,17 @@ const OpenAlarm = ({ mrn }) => html`
 const focus = (input) => setTimeout(() => input?.focus());
 
 /** The form's `reason`. One that `isLasting` goes on the ledger. */
-export const ReasonInput = ({ form, name, label, isLasting, required = true }) => html`
-  <label class="field">
-    ${label}
-    <input type="text" name=${name} autocomplete="off" ref=${focus} required=${required} pattern=".*\\S.*"
-      maxlength=${MAX_REASON_CHARS} value=${form.get("reason") ?? ""} onInput=${({ target }) => form.set("reason", target.value)} />
-    <span class="muted small">${t(isLasting ? "form.lasting" : "holds.reason.hint")}</span>
-  </label>
-`;
+export function ReasonInput({ form, name, label, isLasting, required = true }) {
+  useGuardInDialog(form);
+  return html`
+    <label class="field">
+      ${label}
+      <input type="text" name=${name} autocomplete="off" ref=${focus} required=${required} pattern=".*\\S.*"
+        maxlength=${MAX_REASON_CHARS} value=${form.get("reason") ?? ""} onInput=${({ target }) => form.set("reason", target.value)} />
+      <span class="muted small">${t(isLasting ? "form.lasting" : "holds.reason.hint")}</span>
+    </label>
+  `;
+}
 
 /** Enter in the field does nothing, so that a barcode scanner lifts no hold. */
 function ReasonForm({ form, label, action, isLasting = false, disabled = false, onSubmit, children }) {
@@ -90,7 +95,7 @@ function ReasonForm({ form, label, action, isLasting = false, disabled = false, 
       <${ReasonInput} form=${form} name="hold-reason" label=${label} isLasting=${isLasting} />
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
-        <${Button} data-close onClick=${() => form.discard().then(close)}>${t("cancel")}<//>
+        <${CancelDialog} />
         <${Button} variant="primary" data-confirm disabled=${disabled} aria-busy=${busy}
           onClick=${({ currentTarget }) => currentTarget.form.reportValidity() && run()}>${action}<//>
       </div>
