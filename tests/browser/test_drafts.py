@@ -311,6 +311,38 @@ def test_a_join_asks_before_it_drops_an_edit_and_can_be_undone(console, computer
     expect(mass).to_have_value("87")
 
 
+def test_edited_goods_outlast_a_change_of_a_single_files_layout(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    field(page, "goods.0.hs").fill("732393")
+
+    page.get_by_label("What column D holds").select_option("none")
+    page.click("#confirm-layout")
+
+    expect(field(page, "goods.0.hs")).to_have_value("732393")
+    expect(field(page, "goods.0.value.amount")).to_have_value("")
+
+    page.get_by_label("What column A holds").select_option("none")
+    page.get_by_label("What column B holds").select_option("description")
+    page.click("#confirm-layout")
+    page.click("#keep-edits")
+
+    expect(field(page, "goods.0.hs")).to_have_value("732393")
+
+
+def test_a_question_names_its_unit_and_a_list_that_is_left_out_is_not_attached(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    upload(page, "#import", "packing.csv", FILES["packing.csv"].replace(b"Sieve;90", b"Sieve;2000"))
+    page.click("#join-files")
+    expect(page.locator(".sheet-result")).to_contain_text(re.compile(r"Sieve: 90\spcs / 2.000\spcs"))
+
+    page.get_by_role("button", name="leave it out").click()
+    page.click("#confirm-layout")
+
+    expect(page.get_by_text("Filled in from")).to_have_text("Filled in from invoice.csv")
+
+
 def test_typed_codes_outlast_a_reload_while_a_joined_file_has_a_question(console, computers):
     page = console.enter(computers, AGRO, "lodge")
     drop(page, {"invoice.csv": FILES["invoice.csv"].replace(b"960400", b"")})

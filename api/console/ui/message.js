@@ -2,6 +2,7 @@
 
 import { hasWord, t } from "../core/i18n.js";
 import { pathName } from "../core/terms.js";
+import { quantityText, unitKey } from "./payload.js";
 
 // The importer's names for the fields that the form calls otherwise, as in `to_content.py`.
 /** @type {Record<string, string>} */
@@ -29,13 +30,27 @@ function isKnown(value) {
 }
 
 /**
+ * The importer writes a quantity with its unit's code, such as `2000 H87`. What it quotes from a file stays as it is.
+ * @param {string} text
+ */
+const withUnitNames = (text) =>
+  text.replace(/'[^']*'|"[^"]*"|\b(\d+(?:\.\d+)?) ([A-Z][A-Z\d]{1,2})\b/g, (found, amount, unit) =>
+    unit && hasWord(unitKey(unit)) ? quantityText({ amount, unit }) : found,
+  );
+
+/**
  * @param {Parameter} value
  * @returns {string}
  */
-function rendered(value) {
-  if (typeof value === "string") return value;
-  if ("items" in value) return value.items.map(rendered).join(t(value.separator));
-  const params = Object.fromEntries(Object.entries(value.params).map(([name, each]) => [name, rendered(each)]));
+function rendered(value, isOfSheet = false) {
+  if (typeof value === "string") return isOfSheet ? withUnitNames(value) : value;
+  if ("items" in value) return value.items.map((each) => rendered(each, isOfSheet)).join(t(value.separator));
+  const params = Object.fromEntries(
+    Object.entries(value.params).map(([name, each]) => [
+      name,
+      rendered(each, isOfSheet || value.code.startsWith("sheet.")),
+    ]),
+  );
   const field = params.field?.replace(/^content\./, "").replace(/^\w+/, (name) => FORM_NAMES[name] ?? name);
   return t(value.code, field ? { ...params, field: t("quoted", { text: pathName(field) }) } : params);
 }

@@ -88,7 +88,7 @@ export function valueName(name, value, parent = "") {
 }
 
 /** @param {string} unit a code of UN/ECE Recommendation 20 */
-const unitKey = (unit) => (unit === "KGM" ? "unit.kg" : `quantity.${unit}`);
+export const unitKey = (unit) => (unit === "KGM" ? "unit.kg" : `quantity.${unit}`);
 
 /** @param {string} unit */
 export const unitText = (unit) => (hasWord(unitKey(unit)) ? `${t(unitKey(unit), { n: "" }).trim()} (${unit})` : unit);

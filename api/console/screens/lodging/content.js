@@ -168,7 +168,7 @@ function placesIn(later, earlier) {
 }
 
 /**
- * Return the values of joined files, with what the user had typed, added and removed in `before`. `losesEdits` says
+ * Return the values of files that were joined or read again, with what the user had typed, added and removed in `before`. `losesEdits` says
  * that an item which was edited or removed has no counterpart among the files' items.
  */
 export function withEdits(ofFiles, before) {
@@ -278,6 +278,9 @@ export function imported(values, { report, file, lists }, initial) {
   const mayBeLodged = report.warning_messages?.some(({ code }) => /^import\.(already|possibly)_lodged$/.test(code));
   const hasSubject =
     [undefined, values.proposedSubject].includes(values.subject) && (!isList || hasInvoice || mayBeLodged);
+  const unused = (report.warning_messages ?? []).flatMap(({ code, params }) =>
+    code === "sheet.list_unused" ? [params.name] : [],
+  );
   const subject = (hasSubject && report.subject) || values.subject;
   return {
     ...values,
@@ -285,7 +288,8 @@ export function imported(values, { report, file, lists }, initial) {
     content: merged,
     currency: currencyOf(merged),
     original: file,
-    lists,
+    // The gateway names the further files by their places, from `(2)`.
+    lists: lists.filter((_, at) => !unused.includes(`(${at + 2})`)),
     // The file can be detached, but its descriptions must still be sealed.
     sealsAll: report.seal_all || mustSealTexts(values),
     fromFile: {

@@ -13,7 +13,7 @@ import { Remarks } from "./review.js";
 import { LODGE, SLOW_MS } from "./sealing.js";
 import { FileReading } from "./sheet.js";
 
-/** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, beforeJoin?: object, isRecoded?: boolean }} Dropped */
+/** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, beforeReading?: object, isRecoded?: boolean }} Dropped */
 
 function Attached({ form }) {
   const { original, lists = [] } = form.values;
@@ -84,27 +84,29 @@ export function FromFile({ form, kind, initial }) {
       : await readWithSaved(read);
     const { report } = found;
     const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
-    if (given && !isOpen) saveLayouts(found);
-    // While a join's questions are open, the form has no goods, so the reading keeps what was typed.
-    const beforeJoin = isJoined ? (reading?.isOpen && chosen.beforeJoin) || form.values : undefined;
-    const next = { ...found, file, lists, openedBy, encoding, isJoined, beforeJoin, given: given ?? {}, isOpen };
-    // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const isReadAgain = file === reading?.file;
+    const keepsEdits = isJoined || ((isReadAgain || isRecoded) && form.values.fromFile?.goods);
+    // While questions are open, the form has no goods, so the reading keeps what was typed.
+    const beforeReading = (reading?.isOpen && chosen.beforeReading) || (keepsEdits ? form.values : undefined);
+    const next = { ...found, file, lists, openedBy, encoding, isJoined, beforeReading, given: given ?? {}, isOpen };
+    // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const typed = withoutFile(form.values, isReadAgain);
     const filled = isOpen ? typed : imported(typed, next, initial);
     const { values, losesEdits } =
-      beforeJoin && !isOpen ? withEdits(filled, beforeJoin) : { values: filled, losesEdits: false };
+      beforeReading && !isOpen ? withEdits(filled, beforeReading) : { values: filled, losesEdits: false };
     const isAsked = losesEdits && !chosen.mayLoseEdits;
     setQuestion(isAsked ? { chosen, given } : null);
     if (isAsked) return;
+    if (given && !isOpen) saveLayouts(found);
     if (chosen.files && !isRecoded) beforeFile.current = { values: form.values, reading };
     setReading(next);
-    // While a join's questions are open, the form has no goods, but it gets the typed cells back afterwards.
-    const entries = beforeJoin
-      ? replacedEntries(beforeJoin, isOpen ? beforeJoin : values, initial).filter(
+    // The typed cells come back once the questions are answered.
+    const entries = beforeReading
+      ? replacedEntries(beforeReading, isOpen ? beforeReading : values, initial).filter(
           ({ name }) => losesEdits || name !== "goods",
         )
-      : [...((isReadAgain && values.replaced) || []), ...replacedEntries(form.values, values, initial)];
+      : replacedEntries(form.values, values, initial);
+    if (isReadAgain) entries.unshift(...(values.replaced ?? []));
     const replaced = [...new Map(entries.map((each) => [JSON.stringify(each), each])).values()];
     form.replace({ ...values, replaced, encoding, unconfirmed: isOpen ? next : undefined });
     // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
@@ -129,9 +131,9 @@ export function FromFile({ form, kind, initial }) {
   };
   const keepEdits = () => {
     setQuestion(null);
-    if (!reading?.isOpen || !reading.beforeJoin) return;
+    if (!reading?.isOpen || !reading.beforeReading) return;
     setReading(null);
-    form.replace(reading.beforeJoin);
+    form.replace(reading.beforeReading);
   };
   const loseEdits = () => run({ ...question.chosen, mayLoseEdits: true }, question.given);
   const answer = (more) => run(reading, { ...reading.given, confirm: "", ...more });
@@ -147,10 +149,10 @@ export function FromFile({ form, kind, initial }) {
     <${UnreadableFile} error=${error} onEncoding=${(encoding) => take({ ...lastDropped.current, encoding })} />
     ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${take} onCancel=${() => setFurther(null)} />`}
     ${question && html`<${LostEdits} onLose=${loseEdits} onKeep=${keepEdits} />`}
-    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, beforeJoin: reading?.beforeJoin, isRecoded: true })} />`}
+    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, beforeReading: reading?.beforeReading, isRecoded: true })} />`}
     <${Attached} form=${form} />
     <${Replaced} entries=${form.values.replaced} onUndo=${beforeFile.current && undo} />
-    ${reading?.isOpen && reading.beforeJoin && html`<${Notice}>${t("lodge.further.returns")}<//>`}
+    ${reading?.isOpen && reading.beforeReading && html`<${Notice}>${t("lodge.further.returns")}<//>`}
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />
   `;
