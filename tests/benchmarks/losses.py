@@ -1,7 +1,7 @@
 """Recovery time after each kind of loss: ``python -m tests.benchmarks.losses --entries 50000``.
 
 It builds a ledger of signed and executed crossings. As at a real post, each block has one statement, and so adds two
-entries. It then times each procedure of docs/guides/repair.md on four validators:
+entries. It then times each procedure of docs/guides/repair.md on six validators:
 
 - `audit`: both authorities have lost everything, and read the old ledger from an archive.
 - `restore`: an authority has lost all its validators, and restores a new one from an archive.
