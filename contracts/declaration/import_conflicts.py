@@ -84,18 +84,6 @@ def refusals_released_since(record: Declaration) -> Iterator[str]:
             yield refusal.number
 
 
-def unreplaced_cancellation(record: Declaration) -> ImportDeclaration | None:
-    """Return the latest cancellation that may have left trucks without an import, until a remark quotes it.
-
-    The record does not keep which trucks an import had before. One that names no truck stands for all that have none.
-    """
-    cancelled = [each for each in record.all_imports if each.state == CANCELLED]
-    if not cancelled or any(each.movements is None for each in record.all_imports):
-        return None
-    latest = max(cancelled, key=lambda each: each.since_ms)
-    return None if _is_confirmed(record, (latest,)) else latest
-
-
 def differing_numbers(record: Declaration, working: WorkingSet) -> Iterator[str]:
     """Yield each import that is refused or examined here but not on another export, until a remark confirms that."""
     is_released_again = bool(record.all_imports) and is_released_whole(record)

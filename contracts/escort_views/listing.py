@@ -13,7 +13,7 @@ from comity._contracts.escort.rules.scales import scale_key
 from comity._contracts.escort.rules.second_source import withdrawn_sources
 from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.escort.versions import rules_in_force
-from comity._contracts.escort_views.objections import export_tasks
+from comity._contracts.escort_views.objections import freeing_tasks
 from comity._contracts.governance.record import authorities, contract_version
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
@@ -120,4 +120,4 @@ def _participant_tasks(record: Participant, working: WorkingSet) -> Iterator[Tas
 
 LISTING = Listing(_summary, _tasks, ignores=("position", "position_count", "batch_count", "late_reports", "flagged"))
 # For the versions in which a second scale can outvote the first.
-LISTING_WITH_SCALES = replace(LISTING, adds_tasks={"registry": _participant_tasks, "declaration": export_tasks})
+LISTING_WITH_SCALES = replace(LISTING, adds_tasks={"registry": _participant_tasks, "declaration": freeing_tasks})

@@ -1,4 +1,4 @@
-"""What the importing side must see to free the trucks of an export, and its tasks about those trucks."""
+"""What the importing side must see to free the trucks of an export, and its task to do so."""
 
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
@@ -6,10 +6,9 @@ from typing import NamedTuple
 from comity._contracts.declaration import objections
 from comity._contracts.declaration.export_trucks import listed_trucks
 from comity._contracts.declaration.given_up_trips import given_up_trips_key
-from comity._contracts.declaration.import_conflicts import unreplaced_cancellation
 from comity._contracts.declaration.objections import Objection
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort.record import SENT_BACK, Movement, load_movement
+from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import OFFICER, SYSTEM
 from comity._contracts.kernel.working_set import WorkingSet
@@ -81,25 +80,7 @@ def review_objections(export: Declaration, working: WorkingSet, mrns: Iterable[s
     return ObjectionReview(total, standing, waiting)
 
 
-def export_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
-    yield from _freeing_tasks(export, working)
-    yield from _missing_import_tasks(export, working)
-
-
-def _missing_import_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
-    """A cancellation ends an import for all its trucks, so those that are not refused need another."""
-    cancelled = unreplaced_cancellation(export)
-    if cancelled is None:
-        return
-    named = {mrn for each in export.all_imports for mrn in each.movements or ()}
-    trucks = filter(None, (load_movement(working, mrn) for mrn in listed_trucks(export) if mrn not in named))
-    crossings = ((each.plan.mrn, handover_ms(each)) for each in trucks if each.timeline and each.state != SENT_BACK)
-    if mrns := [mrn for mrn, crossed_ms in crossings if crossed_ms is not None and crossed_ms <= cancelled.since_ms]:
-        events, detail = ["declare_import", "note"], ", ".join(mrns)
-        yield Task.of(events, export.partner, (OFFICER,), "import_missing", about=cancelled.number, detail=detail)
-
-
-def _freeing_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
+def freeing_tasks(export: Declaration, working: WorkingSet) -> Iterator[Task]:
     # Most exports end here, so that their listing does not depend on every truck.
     # Only a truck under way can be given up. The lists themselves follow objections, which can come at any time.
     has = working.has if export.consignment and export.consignment.under_way else working.has_untracked

@@ -32,7 +32,6 @@ TASK_REASONS = {
         "then add a remark"
     ),
     "released_since": "a later release names a truck that {about} refuses; lift the refusal, or quote it in a remark",
-    "import_missing": "{about} is cancelled, and no import covers {detail}; record one, or quote {about} in a remark",
     "import_conflict": "the figures contradict the export; a remark that quotes the import's number confirms them",
     "shared_import_differs": "{about} covers other exports; decide there too, or quote it in a remark if they differ",
     "check_producers": "check that each item of the goods list has an approved producer",
@@ -55,10 +54,10 @@ class Task:
 
     - `events`: the statements that would complete it. The first goes forward, and the others are its alternatives.
     - `code`: why it is there, as a key of `TASK_REASONS`. It is empty for an ordinary next step.
-    - `about`: the id of the document or recall that it concerns, or the number of an import.
+    - `about`: the id of the document or recall that it concerns, or the number of a shared import.
     - `detail`: a document's status, a recall's reason or its number of missing notes, an objection, the trucks that
-      have no import or may have a document's goods (`…` stands for those that the export no longer lists), or why a
-      signature does not count.
+      may have a document's goods (`…` stands for those that the export no longer lists), or why a signature does not
+      count.
 
     `event` and `reason` say the same in English, such as `recognise or refuse`. Urgent tasks come first.
     """

@@ -133,8 +133,6 @@ def test_a_carrier_is_told_that_its_computer_is_in_use_and_not_by_whom(console, 
     advice = f"Truck's computer {truck} is in use on another movement. Wait until that one ends"
     expect(page.locator("#next-step")).to_contain_text(advice)
     expect(page.locator("main")).not_to_contain_text(re.compile(f"{other}|rival", re.IGNORECASE))
-    go(page, "#/trucks")
-    expect(page.locator("main tr", has_text=waiting)).to_contain_text(advice)
 
 
 def test_a_certificate_has_whole_records_only_on_request(console, computers):

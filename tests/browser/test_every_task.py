@@ -20,8 +20,8 @@ from tests.support.contracts.notes import FINDINGS
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, WHY, T
-from tests.support.lots.lot import Lot, number
-from tests.support.lots.mishaps import HEALTH, free
+from tests.support.lots.lot import Lot
+from tests.support.lots.mishaps import HEALTH
 from tests.support.recall_desk import COLLEAGUE, RecallDesk
 from tests.support.waiting import wait_until
 
@@ -163,16 +163,6 @@ def released_since(post, desk):
         lot.declare(serial)
         lot.assign(serial, 0)
         lot.do(event, serial)
-    return lot.ucr
-
-
-@scene(CN, "these trucks have no import", ("[name=number]", number(7)))
-def import_missing(post, desk):
-    lot = Lot(2, post=post)
-    lot.declare(6, "release")
-    lot.assign(6, 0)
-    lot.do("cancel", 6)
-    free(post, lot.ucr)
     return lot.ucr
 
 

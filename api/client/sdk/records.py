@@ -1716,8 +1716,7 @@ class Trip(Record):
     """A movement as a row of a board. `trouble` is an incident code, a finding or a state; null if nothing
     stops it. `adverse` is the worst that stands on its record, or else an answer that awaits a second
     source. `mass_g` was loaded, and `masses_g` says where that is now. A truck that would be stopped at the
-    border has `obstacles`, and the kind of the first as its `trouble`. One that has not started has
-    `obstacles` only for equipment that is in use on another trip. `held` says that this side holds it,
+    border has `obstacles`, and the kind of the first as its `trouble`. `held` says that this side holds it,
     whatever its state on the ledger. `alarm` says that an alarm awaits its answer. `verdict` also covers
     its declarations, imports and documents. Only `GET /v1/trips` gives it.
 

@@ -85,7 +85,7 @@ from comity._nodes.validator.indexes.slices import Slice, SlicedJob
 from comity._nodes.validator.machine.clock import Clock
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 22
+VERSION = 21
 DEPENDENCY = PREFIX + b"d/"
 # Not `w/`, under which an earlier release may have stored listed records.
 WAITING = PREFIX + b"c/"

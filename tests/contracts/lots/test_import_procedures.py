@@ -5,7 +5,7 @@ import pytest
 from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.import_procedures import import_state_text
 from comity._contracts.queries.figures.trade import trade_share
-from tests.support.harnesses.memory_post import CN, MACHINES, grams
+from tests.support.harnesses.memory_post import MACHINES, grams
 from tests.support.lots.lot import Lot, number
 from tests.support.proofs.standings import import_status
 
@@ -43,29 +43,7 @@ def test_in_a_lot_the_officer_says_whose_goods_were_destroyed(named, verdicts):
     assert lot.verdicts() == ["not_yet", "not_yet"]
     lot.do("cancel", 1)
     lot.assign(1, *named)
-    assert (lot.verdicts(), lot.partners_tasks()) == (verdicts, ["declare_import or note"])
-
-
-@pytest.mark.parametrize("answer", ["import", "remark"])
-def test_a_truck_that_loses_a_shared_import_has_a_task_until_it_gets_another_or_a_remark(answer):
-    lot = Lot(2, 90)
-    lot.declare(1, "release")
-    lot.assign(1, 0)
-    lot.do("cancel", 1)
-    lot.post.wait(60)
-    lot.post.trip(lot.ucr, "discharged")
-
-    def without_import():
-        tasks = lot.post.tasks("declaration", lot.post.declaration(lot.ucr))
-        return [(task.by, task.detail) for task in tasks if task.code == "import_missing"]
-
-    assert without_import() == [("cn-gacc", lot.trucks[1])]
-    if answer == "import":
-        lot.declare(2)
-        lot.assign(2, 1)
-    else:
-        lot.post.do("declaration.note", CN, lot.ucr, {"kind": "remark", "note": f"None is due after {number(1)}"})
-    assert without_import() == []
+    assert (lot.verdicts(), lot.partners_tasks()) == (verdicts, [])
 
 
 def test_the_destruction_of_released_goods_names_no_truck():

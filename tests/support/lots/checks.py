@@ -81,7 +81,7 @@ def _has_task(post, truck):
     tasks = list(post.tasks("escort", post.movement(truck.mrn)))
     for export in truck.tonnes:
         tasks += post.tasks("declaration", post.declaration(export.ucr))
-    return any(task.event != "clear" and task.code != "import_missing" for task in tasks)
+    return any(task.event != "clear" for task in tasks)
 
 
 def _has_own_obstacle(truck):

@@ -228,7 +228,7 @@ class Story:
 
     def is_china_asked(self, ucr):
         tasks = self.post.tasks("declaration", self.post.declaration(ucr))
-        return any(task.by == "cn-gacc" and task.code != "import_missing" for task in tasks)
+        return any(task.by == "cn-gacc" for task in tasks)
 
     def is_settled(self, ucr):
         """Return whether each refusal of an export names exactly the trucks that now have its loads."""

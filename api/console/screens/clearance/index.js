@@ -200,18 +200,16 @@ const NAMED_TRUCKS = 5;
 // The gateway judges every truck of the lot for this.
 const OBJECTIONS_REFRESH_MS = 60_000;
 
-function platesOf(ucr, mrns) {
-  const plates = mrns.slice(0, NAMED_TRUCKS).map((mrn) => plateOf(ucr, mrn) || mrn);
-  return plates.join(", ") + (mrns.length > NAMED_TRUCKS ? ` (+${mrns.length - NAMED_TRUCKS})` : "");
+function trucksInDoubt(ucr) {
+  const waiting = recall(objectionsPath(ucr))?.waiting ?? [];
+  const plates = waiting.slice(0, NAMED_TRUCKS).map((mrn) => plateOf(ucr, mrn) || mrn);
+  return plates.join(", ") + (waiting.length > NAMED_TRUCKS ? ` (+${waiting.length - NAMED_TRUCKS})` : "");
 }
-
-const trucksInDoubt = (ucr) => platesOf(ucr, recall(objectionsPath(ucr))?.waiting ?? []);
-const missingImport = (tasks) => tasks.find(({ code }) => code === "import_missing");
 
 function useTrucksInDoubt({ subject, tasks }) {
   const isAsked = tasks.some(({ events }) => events.includes("free_trucks"));
   useData(isAsked ? objectionsPath(subject) : null, { every_ms: OBJECTIONS_REFRESH_MS });
-  useSource(isAsked || missingImport(tasks) ? trucksSource(subject) : null);
+  useSource(isAsked ? trucksSource(subject) : null);
 }
 
 /** Why the declaration waits: the reason for its main button, or for whoever is to act. */
@@ -223,9 +221,6 @@ function headline(view) {
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
   if (event === "assign_import") return questionText(view);
   if (event === "free_trucks") return [t("freeing.headline"), trucksInDoubt(record.ucr)].join(" ").trim();
-  const missing = event === "declare_import" && missingImport(tasks);
-  if (missing)
-    return t("imports.missing", { number: missing.about, trucks: platesOf(record.ucr, missing.detail.split(", ")) });
   if (event === "cancel_import") {
     const isUnknown = record.imports.some(({ procedure }) => procedure?.awaits_answer && procedure.kind === "unknown");
     return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");

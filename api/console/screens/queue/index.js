@@ -17,8 +17,8 @@
 // - A reason that you choose from the list is translated for the other side. A typed remark is not.
 // - What you have typed outlasts the lock: open the form or the dialog again. A reason to lift a hold comes back only
 //   while the truck has the same holds. A dialog asks before it discards what you have entered.
-// - If a cancelled import leaves trucks that have crossed without one, the queue asks you to record theirs. If none is
-//   due, add a remark that quotes the cancelled number.
+// - When you cancel a released import, you are told which of its known trucks need a new one. No task follows,
+//   because the ledger does not require a truck to have an import.
 
 import { notificationPermission, playChime } from "../../core/alerts.js";
 import { useData } from "../../core/data.js";

@@ -74,9 +74,9 @@ function OpenRecalls(context) {
   );
 }
 
-/** The task that a remark ends. For an import, that remark must quote its number. */
+/** The task that only a remark ends. For a shared import, that remark must quote its number. */
 const remarkTask = ({ tasks }) =>
-  tasks.find(({ code, mine }) => mine && ["late_findings", "shared_import_differs", "import_missing"].includes(code));
+  tasks.find(({ code, mine }) => mine && ["late_findings", "shared_import_differs"].includes(code));
 
 /** @type {Record<string, import("./profiles.js").FormDesign>} */
 export const NOTE_FORMS = {

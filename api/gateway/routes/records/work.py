@@ -328,12 +328,11 @@ async def _queue_rows(
         await add_obstacles(gateway, caller, rows, batch)
         for row, (_, record, _) in zip(rows, batch, strict=True):
             row["possible"] = actions.possible(row["contract"], record)
-            steps = [each["events"][0] for each in row["tasks"] if each["mine"]]
-            if steps == ["clear"]:
+            if [each["events"][0] for each in row["tasks"] if each["mine"]] == ["clear"]:
                 # The task arose with the last truck, which leaves no time in the declaration's own record.
                 query = partial(last_movement_ms, gateway, row["subject"])
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
-            if steps and set(steps) <= {"free_trucks", "declare_import"}:
+            if [each["events"][0] for each in row["tasks"] if each["mine"]] == ["free_trucks"]:
                 doubted = partial(evaluate, gateway, partial(_doubted_since_ms, record))
                 row["since_ms"] = await gateway.reports.get(("doubted", row["key"]), 30, doubted)
             if row["contract"] == "registry" and (recalls := recalls_in(notes_of(record.notes), record.id)):

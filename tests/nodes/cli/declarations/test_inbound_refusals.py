@@ -67,7 +67,7 @@ def test_a_return_in_a_lot_asks_for_its_truck(make_lot):
     done = run("record", *RETURN, *RECEIPTS, "--ucr", lot.ucr)
     assert lot.verdicts() == ["not_yet", "not_yet"]
     answer(done, "name them", lot.trucks[1])
-    assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "no"], ["declare_import or note"])
+    assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "no"], [])
 
 
 def test_keeping_the_refused_trucks_warns_if_the_refusal_has_no_list(make_lot):
