@@ -21,11 +21,15 @@ async function findingsOf({ lane, visit }, mrn, text) {
 
 const answerDraft = (mrn) => openDraft(`escort.answer/${mrn}`);
 
-/** The reason waits in the draft of the answer's form, in case the officer does not sign now. */
+/** The reason waits in the answer's draft, in case the officer does not sign now. It replaces no other draft. */
 async function keepForAnswer(mrn, reason, open = []) {
-  const earlier = await answerDraft(mrn).read();
-  const reasons = [earlier?.reason, reason].filter(Boolean);
-  await answerDraft(mrn).write({ findings: open.map(({ number }) => number), ...earlier, reason: reasons.join("; ") });
+  if (await answerDraft(mrn).read()) return;
+  await answerDraft(mrn).write({ findings: open.map(({ number }) => number), reason });
+}
+
+async function dropKeptReason({ kind, subject, payload }) {
+  const isKept = kind === "escort.answer" && (await answerDraft(subject).read())?.reason === payload.reason;
+  if (isKept) await answerDraft(subject).remove();
 }
 
 /** Wait for the lane's findings, and return the statements to sign. Return null if the ledger does not get them. */
@@ -63,7 +67,7 @@ export function Release({ statements, onLater, children }) {
   const sign = async () => {
     const signed = [];
     for (const statement of statements) signed.push((await submit(statement)).id);
-    for (const { kind, subject } of statements) if (kind === "escort.answer") answerDraft(subject).remove();
+    await Promise.all(statements.map(dropKeptReason));
     setIds(signed);
   };
   return html`
