@@ -424,8 +424,9 @@ def _sound(node: Node) -> bool:
 
 
 def _left_by_a_crash(error: BaseException | None) -> bool:
-    """Said by a generator that a node was in the middle of when its power went, as it is cleared up."""
-    return isinstance(error, RuntimeError) and "asynchronous generator is already running" in str(error)
+    """Whether Python raised this while it closed a coroutine that a simulated crash had interrupted."""
+    messages = ("asynchronous generator is already running", "coroutine ignored GeneratorExit")
+    return isinstance(error, RuntimeError) and any(message in str(error) for message in messages)
 
 
 @contextlib.contextmanager

@@ -251,11 +251,13 @@ class SnapshotServer:
         """Wait for the source's state to become final and return its descriptor, or None after a time-out."""
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + FINAL_WAIT_S
+        # Newcomers ask each other too. Waiting for one that has only the genesis record would delay a recovery.
+        is_newcomer = source.size == 1
         while True:
             descriptor = source.describe(self._chain, beyond=self._recovering())
             if descriptor is not None:
                 return descriptor
-            if loop.time() > deadline_s:
+            if is_newcomer or loop.time() > deadline_s:
                 return None
             await asyncio.sleep(FINAL_POLL_S)
             if self._sessions.get(peer) is not session:

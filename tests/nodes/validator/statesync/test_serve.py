@@ -56,3 +56,9 @@ async def test_only_a_recovery_that_asks_for_the_pinned_state_skips_the_wait_for
     server._await_descriptor = Mock(wraps=server._await_descriptor)
     await first_piece(server, prefers_final=lacking != "request")
     assert server._await_descriptor.called == (lacking is not None)
+
+
+async def test_a_newcomer_refuses_without_waiting_for_finality(monkeypatch):
+    monkeypatch.setattr(serve.asyncio, "sleep", Mock(side_effect=AssertionError("it waited")))
+    with pytest.raises(FetchRefused, match="covers 1 entries"):
+        await first_piece(server_of(ToyChain()))
