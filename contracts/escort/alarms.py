@@ -6,6 +6,9 @@ The order that lifts a hold is not on the ledger. So when an alarm's hold is lif
 sign a note on the trip. The note appears in the audit, and does not change the verdict. The ledger cannot check who
 really lifted the hold.
 
+The note is due only once no alarm holds the trip, and only once for each alarm and officer who lifted a hold. After a
+lift on a lane's machine it is due at once, because that lane opens for the truck.
+
 The note's kind is `reference`, and its `record` is the officer or the lane that lifted the hold. Its `sha256` is that
 of the sentence `Customs have lifted the hold that an alarm had placed on this truck.` It has no text and no result.
 """

@@ -30,7 +30,7 @@ from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, STEPPE, WHY
 from tests.support.harnesses.signed_chain import SignedChain
 from tests.support.lanes.lane_status import status_of
-from tests.support.lanes.single_trucks import PLATE, trip
+from tests.support.lanes.single_trucks import PLATE, TRAILER, trip
 
 STRANGER = "KZ/905TRK16"
 
@@ -147,6 +147,8 @@ def test_a_released_programs_lifting_is_a_task_that_only_its_own_note_ends(site,
 def test_holds_are_listed_and_lifted_without_the_ledger_and_the_note_is_due_afterwards(site, mrn):
     with mock.patch.object(TripFinder, "trips_of", side_effect=Problem("validators_unreachable")):
         assert not listed(site)["complete"]
+        for name in (mrn, TRAILER):
+            site.gateway.ask("lanes/orders", method="POST", json={"order": "release", "truck": name})
         lift = site.command("lift", PLATE, *GATEWAY, "--reason", "Clean", status=0)
     assert "its note is not recorded" in lift.stderr
     assert PLATE not in site.held_names()
@@ -231,6 +233,7 @@ def test_a_repeated_order_gets_its_first_receipt_after_the_lane_has_closed_the_a
 
 
 def test_a_programs_note_ends_no_task(site, mrn):
+    site.wait()  # for the holds that the confirmation places
     site.gateway.set_hold(mrn, False)
     note_under_escort_9(site, KZ_SYSTEM, mrn, lifting_note(KZ))
     assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
@@ -426,7 +429,8 @@ def test_a_change_of_tractor_ends_no_task(site):
 
 @pytest.mark.parametrize("error", [ValueError("unreadable"), Problem("index_incomplete"), TimeoutError()])
 def test_one_failed_look_up_hides_no_other_trip_and_no_task(site, mrn, error, monkeypatch):
-    site.gateway.ask("lanes/orders", method="POST", json={"order": "release", "truck": PLATE})
+    lift_trip(site, mrn)
+    site.gateway.set_hold(mrn, True)
     hold_for_alarm(site, STRANGER)
     find = CurrentMovementSource.find
 
@@ -438,7 +442,7 @@ def test_one_failed_look_up_hides_no_other_trip_and_no_task(site, mrn, error, mo
     monkeypatch.setattr(CurrentMovementSource, "find", failing)
     answer = listed(site)
     assert not answer["complete"]
-    assert [truck["names"][0] for truck in answer["trucks"]] == [PLATE, STRANGER]
+    assert [truck["names"][0] for truck in answer["trucks"]] == [STRANGER, PLATE]
     assert [task["movement"] for task in answer["unrecorded"]] == [mrn]
 
 
@@ -610,3 +614,64 @@ def test_a_repeated_release_of_a_plate_leaves_the_hold_of_a_newer_alarm(site):
     assert len(listed(site)["trucks"]) == 1
     site.gateway.ask("lanes/orders", method="POST", idempotency_key="2", json=order)
     assert listed(site)["trucks"] == []
+
+
+def lift_trip(site, mrn):
+    """Lift the holds on a trip. Return the trips whose notes the preview announces, and those that are then due."""
+    site.wait()
+    trucks = site.gateway.ask(f"lanes/holds/lift?movement={mrn}")["trucks"]
+    site.gateway.set_hold(mrn, False)
+    return [truck["movement"] for truck in trucks if truck["needs_note"]], notes_due(site)
+
+
+def notes_due(site):
+    return [task["movement"] for task in listed(site)["unrecorded"]]
+
+
+def test_no_note_is_due_on_a_next_trip_that_the_alarm_still_holds(site, mrn):
+    following = trip(site.ledger, "planned")
+
+    assert lift_trip(site, mrn) == ([mrn], [mrn])
+    assert [truck["movement"] for truck in listed(site)["trucks"]] == [following]
+
+    movement(site, "holds", "--sign-notes")
+    assert not site.ledger.view(following)["notes"]
+    assert lift_trip(site, following) == ([following], [following])
+
+
+def test_a_trip_that_has_its_note_gets_no_second_one_for_the_same_alarm(site, mrn):
+    following = trip(site.ledger, "planned", trailer=None)
+    lift_trip(site, mrn)
+    movement(site, "holds", "--sign-notes")
+    site.wait(120)
+    site.ledger.do("note", KZ, following, {"kind": "reference", "record": f"registry/{KZ}"})
+    site.wait()
+    assert site.gateway.is_held(mrn)  # the hold of the next trip has spread to the vehicle
+
+    assert lift_trip(site, following) == ([following], [following])
+
+
+def test_a_new_alarm_needs_a_new_note(site, mrn):
+    lift_trip(site, mrn)
+    movement(site, "holds", "--sign-notes")
+    hold_for_alarm(site, PLATE)
+
+    assert lift_trip(site, mrn) == ([mrn], [mrn])
+
+
+def test_the_note_of_a_freed_tractor_waits_until_its_trip_is_free(site, mrn):
+    site.wait()
+    site.gateway.ask("lanes/orders", method="POST", json={"order": "release", "truck": PLATE})
+    assert notes_due(site) == []
+
+    site.gateway.set_hold(mrn, False)
+
+    (task,) = listed(site)["unrecorded"]
+    assert [PLATE] in [hold["names"] for hold in task["holds"]]
+
+
+def test_an_officers_hold_does_not_delay_the_note(site, mrn):
+    ids = [hold["id"] for hold in listed(site)["trucks"][0]["holds"]]
+    site.gateway.set_hold(mrn, True)
+    site.gateway.ask("lanes/orders", method="POST", json={"order": "release", "holds": ids})
+    assert notes_due(site) == [mrn]

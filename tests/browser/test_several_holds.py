@@ -116,3 +116,41 @@ def test_a_hold_that_no_gateway_has_taken_says_so_until_it_arrives(console, comp
     page.unroute("**/v1/**")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
     expect(page.locator("#undelivered")).to_have_count(0)
+
+
+def hold_for_alarm(console, mrn, closure="1"):
+    names = [mrn, console.post.movement(mrn).vehicle]
+    console.gateway.gateway.lane_board.holds.place_for_alarm(closure, names, KZ, f"Source {closure}")
+
+
+def test_the_review_of_a_lift_names_a_trip_that_was_planned_meanwhile_and_signs_no_note_on_it(console, computers):
+    mrn = console.post.trip(console.post.declare(), "started")
+    hold_for_alarm(console, mrn)
+    page = console.enter(computers, KZ, f"movement/{mrn}")
+    page.click("button#hold")
+    page.fill("[name=hold-reason]", "Clean")
+    following = console.post.trip(console.post.declare(), "planned", vehicle=console.post.movement(mrn).vehicle)
+
+    page.click("[data-confirm]")
+
+    expect(page.locator(".review")).to_contain_text(following)
+    expect(page.locator(".review [data-staying]")).to_contain_text("Source 1")
+    expect(page.locator(".review")).not_to_contain_text(f"You sign a note on {following}")
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+    assert [len(console.post.view(each)["notes"]) for each in (mrn, following)] == [1, 0]
+    assert console.gateway.is_held(following)
+
+
+def test_no_note_is_signed_on_a_trip_that_an_alarm_has_held_again_during_the_review(console, computers):
+    mrn = console.post.trip(console.post.declare(), "started")
+    hold_for_alarm(console, mrn)
+    console.gateway.set_hold(mrn, False)
+    page = console.enter(computers, KZ, "decide")
+    page.click("[data-record]")
+    hold_for_alarm(console, mrn, "2")
+
+    page.click("[data-sign]")
+
+    expect(page.locator("[data-not-due]")).to_contain_text(mrn)
+    assert not console.post.view(mrn)["notes"]

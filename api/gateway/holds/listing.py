@@ -3,7 +3,7 @@
 import asyncio
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
@@ -177,18 +177,36 @@ def _was_freed(trip: Movement, hold: TruckHold, lift: LiftRecord) -> bool:
     return was_planned and not had_ended and bool(holds_naming([hold], names))
 
 
-async def _has_note(context: HoldContext, trip: Movement, lift: LiftRecord, hold: TruckHold) -> bool:
-    """The note of an earlier alarm does not count, nor a program's, nor one that names somebody else."""
-    earliest_s = max(min(hold.at_s, lift.at_s), lift.at_s - _CLOCK_SKEW_S)
-    for note in timeline_of(trip).notes:
-        is_own_and_new = note.authority == context.authority and note.recorded_ms >= earliest_s * 1000
-        names_lifter = lifter_in(note._asdict()) == lift.by
-        if is_own_and_new and names_lifter and OFFICER in await context.access.roles_of(note.by):
-            return True
-    return False
+async def has_note(context: HoldContext, trip: Movement, hold: TruckHold, lifter: str, lifted_s: float) -> bool:
+    """Return whether a trip has the note of this lift, or of the lifter's earlier lift for the same alarm.
+
+    The note of an earlier alarm does not count, nor a program's, nor one that names somebody else.
+    """
+    recorded_ms = [
+        note.recorded_ms
+        for note in timeline_of(trip).notes
+        if note.authority == context.authority
+        and note.recorded_ms >= min(hold.at_s, lifted_s) * 1000
+        and lifter_in(note._asdict()) == lifter
+        and OFFICER in await context.access.roles_of(note.by)
+    ]
+    if not recorded_ms:
+        return False
+    lifts = await in_storage_thread(context.board.holds.lifts, context.access.now_s - hold.at_s + _CLOCK_SKEW_S)
+    for lift in lifts:
+        if lift.by == lifter and lift.hold and (lift.hold.by, lift.hold.at_s) == (hold.by, hold.at_s):
+            lifted_s = min(lifted_s, lift.at_s)
+    return max(recorded_ms) >= (lifted_s - _CLOCK_SKEW_S) * 1000
 
 
-async def _unrecorded_rows(context: HoldContext, finder: TripFinder) -> list[dict[str, Any]]:
+def is_held_for_alarm(overview: TruckHoldOverview, trip: Movement, lifted: Collection[str] = ()) -> bool:
+    """Return whether an alarm holds a trip, apart from the `lifted` holds. Then the note of a lift would be untrue."""
+    return any(hold.kind == "alarm" and hold.lift_id not in lifted for hold in overview.of_customs().on(trip))
+
+
+async def _unrecorded_rows(
+    context: HoldContext, finder: TripFinder, overview: TruckHoldOverview
+) -> list[dict[str, Any]]:
     """Return the notes that are due, and end the tasks whose notes the ledger has."""
     store = context.board.holds
     due = defaultdict(list)
@@ -199,12 +217,14 @@ async def _unrecorded_rows(context: HoldContext, finder: TripFinder) -> list[dic
             trips = await finder.load(lift.trips)
         else:
             trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lift)]
-        trips = [trip for trip in trips if not await _has_note(context, trip, lift, hold)]
+        trips = [trip for trip in trips if not await has_note(context, trip, hold, lift.by, lift.at_s)]
         mrns = sorted(trip.plan.mrn for trip in trips)
         if finder.is_complete and (not mrns or mrns != lift.trips):
             await in_storage_thread(store.set_trips_without_note, lift.name, mrns)
         for trip in trips:
-            due[trip.plan.mrn, trip.vehicle, lift.by].append(lift)
+            # A lane that has lifted a hold opens for the truck, although the gateway still holds it.
+            if lift.lane or not is_held_for_alarm(overview, trip):
+                due[trip.plan.mrn, trip.vehicle, lift.by].append(lift)
     return [{"movement": mrn, "vehicle": vehicle, **_lift_row(each)} for (mrn, vehicle, _), each in due.items()]
 
 
@@ -212,7 +232,7 @@ async def remember_freed_trips(context: HoldContext) -> None:
     """Store which trips a lift has freed, before they change their plates. In an outage, the list does it later."""
     with suppress(Problem, OSError):
         async with asyncio.timeout(LEDGER_TIMEOUT_S):
-            await _unrecorded_rows(context, TripFinder(context))
+            await _unrecorded_rows(context, TripFinder(context), await read_for_lanes(context.board.hold_overview))
 
 
 def _matches(row: dict[str, Any], text: str) -> bool:
@@ -241,7 +261,7 @@ async def list_holds(context: HoldContext, q: str, lifted_days: int) -> dict[str
     try:
         async with asyncio.timeout(LEDGER_TIMEOUT_S):
             # Holds are listed even without their trips, so the tasks get the time first.
-            unrecorded = await _unrecorded_rows(context, finder)
+            unrecorded = await _unrecorded_rows(context, finder, overview)
             await finder.trips_of(overview.holds)
     except Problem, OSError:
         finder.is_complete = False

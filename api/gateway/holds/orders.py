@@ -11,6 +11,7 @@ from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_
 from comity._api.gateway.holds import follower
 from comity._api.gateway.holds.alarms import close_alarm
 from comity._api.gateway.holds.context import HoldContext
+from comity._api.gateway.holds.delivery import TruckHoldOverview
 from comity._api.gateway.holds.hold import (
     TruckHold,
     holds_lifted_by,
@@ -19,7 +20,14 @@ from comity._api.gateway.holds.hold import (
     kind_of_id,
     recall_in,
 )
-from comity._api.gateway.holds.listing import LEDGER_TIMEOUT_S, TripFinder, remember_freed_trips, truck_rows
+from comity._api.gateway.holds.listing import (
+    LEDGER_TIMEOUT_S,
+    TripFinder,
+    has_note,
+    is_held_for_alarm,
+    remember_freed_trips,
+    truck_rows,
+)
 from comity._api.gateway.models.lanes import HoldRequest, OrderRequest
 from comity._api.gateway.upstream.recalls import find_recall
 from comity._api.protocol.problems import Problem
@@ -201,7 +209,19 @@ def _choice_of(hold: TruckHold, holds: Sequence[TruckHold], alarm_count: int) ->
     return next(each.id for each in alike if (each.reason or first_reason) == (hold.reason or first_reason))
 
 
-async def preview_lift(context: HoldContext, mrn: str, hold_ids: Collection[str]) -> dict[str, Any]:
+async def _needs_note(
+    context: HoldContext, overview: TruckHoldOverview, trip: Movement, lifted: Collection[str], officer: str
+) -> bool:
+    """Return whether the list of holds would ask for a note on a trip after this lift."""
+    if is_held_for_alarm(overview, trip, lifted):
+        return False
+    alarms = [hold for hold in overview.on(trip) if hold.kind == "alarm" and hold.lift_id in lifted]
+    with suppress(Problem, OSError):  # a hold can be lifted without the ledger
+        return not all([await has_note(context, trip, hold, officer, context.access.now_s) for hold in alarms])
+    return True
+
+
+async def preview_lift(context: HoldContext, mrn: str, hold_ids: Collection[str], officer: str) -> dict[str, Any]:
     """Return the `LiftPreview` of some holds, and of all those on a trip."""
     is_current = await context.follower.is_current(follower.CATCH_UP_TIMEOUT_S)
     overview = await read_for_lanes(context.board.hold_overview)
@@ -226,6 +246,8 @@ async def preview_lift(context: HoldContext, mrn: str, hold_ids: Collection[str]
         stopping = overview.on(held_trip) if held_trip else overview.naming([row["movement"], *row["names"]])
         row["staying"] = [hold.row() for hold in stopping if hold.lift_id not in holds]
         row["needs_note"] = bool(row["movement"]) and any(hold["alarm"] for hold in row["holds"])
+        if held_trip and row["needs_note"]:
+            row["needs_note"] = await _needs_note(context, overview, held_trip, holds, officer)
         signed = {choices[hold.id] for hold in chosen if hold.entry and hold.movement == row["movement"]}
         resumable = {hold.id for hold in holds_lifted_by(stopping, held_trip)} if held_trip else set()
         for hold in row["holds"]:

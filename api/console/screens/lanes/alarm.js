@@ -39,10 +39,12 @@ function Preview({ truck, harmless }) {
     ],
     !harmless && [t("alarm.held"), truck.held.map(nameText).join(", ")],
   ];
+  const name = nameText(truck.name);
+  const staysHeld = harmless && truck.trips.some(({ held }) => held);
   return html`
-    <p><strong>${t(harmless ? "alarm.will_release" : "alarm.will_hold", { truck: nameText(truck.name) })}</strong></p>
+    <p><strong>${staysHeld ? name : t(harmless ? "alarm.will_release" : "alarm.will_hold", { truck: name })}</strong></p>
     ${!truck.expected && html`<${Notice} tone="warning" role="alert">${t("alarm.no_trip")}<//>`}
-    ${harmless && truck.trips.some(({ held }) => held) && html`<${Notice} tone="warning">${t("alarm.held_before")}<//>`}
+    ${staysHeld && html`<${Notice} tone="warning">${t("alarm.held_before")}<//>`}
     <${Facts} items=${items} />
   `;
 }

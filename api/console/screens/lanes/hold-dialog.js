@@ -56,13 +56,23 @@ export const askWhyHeld = (about, place) =>
 export const askAgainWhyHeld = async (about, place) =>
   (await openDraft(`hold.place/${about}`).read())?.reason && askWhyHeld(about, place);
 
-/** As `lifting_note` in contracts/escort/alarms.py. */
+const readPreview = (movement, holds) => get(query(`${HOLDS_PATH}/lift`, { movement, holds: holds?.join() }));
+
+/**
+ * Sign the `lifting_note` of contracts/kernel/note_roles.py, and return its id. The holds may have changed since the
+ * review, so the note is signed only if the gateway lists it as due. Otherwise the id is empty.
+ */
 async function signNote(mrn, by) {
+  const { unrecorded } = await get(query(HOLDS_PATH, { q: mrn }));
+  if (!unrecorded.some((task) => task.movement === mrn && task.by === by)) return "";
   const payload = { kind: "reference", record: `registry/${by}`, sha256: fromHex(LIFTING_SHA256) };
   return (await submit({ kind: "escort.note", subject: mrn, payload })).id;
 }
 
 const NoteSummary = ({ mrn, by }) => html`<p>${t("holds.note", { mrn, name: participantLabel(by) })}</p>`;
+
+const NotDue = ({ mrn }) =>
+  html`<div data-not-due><${Notice} tone="warning">${t("holds.note_not_due", { mrn })}<//></div>`;
 
 const OpenAlarm = ({ mrn }) => html`
   <${Notice} tone="warning">
@@ -114,13 +124,9 @@ function HoldForm({ about, place }) {
   return html`<${ReasonForm} form=${form} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${onSubmit} />`;
 }
 
-/** The preview is read once, so that a hold which is placed during the review stays. */
+/** The holds to lift are read once, so that one which is placed during the review stays. */
 function LiftForm({ holds, movement, visit, sendToLane, resuming }) {
-  const {
-    run,
-    result: preview,
-    error,
-  } = useAction(() => get(query(`${HOLDS_PATH}/lift`, { movement, holds: holds?.join() })));
+  const { run, result: preview, error } = useAction(() => readPreview(movement, holds));
   useEffect(() => {
     run();
   }, []);
@@ -152,7 +158,10 @@ function LiftReview({ preview, preview: { trucks: listed }, visit, lift, resumin
   const chosen = choices.filter((_, at) => !mustChoose || form.get(`lift-${at}`)).flat();
   const ids = chosen.map(({ id }) => id);
   const isChosen = ({ id }) => ids.includes(id);
-  const trucks = listed.filter(({ holds }) => holds.some(isChosen));
+  // Before a signature, the preview is read again for the chosen holds, because a trip may have been planned since.
+  const [reviewed, setReviewed] = useState(/** @type {any} */ (null));
+  const isSigning = reviewed !== null;
+  const trucks = (reviewed?.trucks ?? listed).filter(({ holds }) => holds.some(isChosen));
   const isUnsettled = chosen.some(({ recall_state }) => recall_state === "unsettled");
   const resumable = resuming ? all.filter(({ lifted_by_resume }) => lifted_by_resume) : [];
   const isLast = resumable.length > 0 && resumable.every(isChosen);
@@ -167,14 +176,14 @@ function LiftReview({ preview, preview: { trucks: listed }, visit, lift, resumin
     close();
     if (isLast) resuming.open();
   };
-  const [isSigning, setSigning] = useState(false);
   const [signed, setSigned] = useState(/** @type {string[] | null} */ (null));
   const by = session.value.caller?.id;
   const alarmed = trucks.filter(({ holds }) => holds.some((hold) => hold.alarm && isChosen(hold)));
-  const mrns = alarmed.filter(({ needs_note }) => needs_note).map(({ movement }) => movement);
+  const isFreed = ({ holds }) => holds.every((hold) => !hold.alarm || isChosen(hold));
+  const mrns = alarmed.filter((truck) => truck.needs_note && isFreed(truck)).map(({ movement }) => movement);
   const unanswered = trucks.filter(({ open_alarms }) => open_alarms.length > 0);
   if (signed)
-    return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} />${unanswered.map(({ movement }) => html`<${OpenAlarm} mrn=${movement} />`)}
+    return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed.filter(Boolean)} />${mrns.map((mrn, at) => !signed[at] && html`<${NotDue} mrn=${mrn} />`)}${unanswered.map(({ movement }) => html`<${OpenAlarm} mrn=${movement} />`)}
       ${isLast ? html`<div><${Button} variant="primary" data-resume onClick=${goOn}>${resuming.label}<//></div>` : html`<${Done} />`}</div>`;
   const staying = (truck) => [...truck.holds.filter((hold) => !isChosen(hold)), ...truck.staying];
   const truckFacts = (truck) => html`
@@ -189,7 +198,8 @@ function LiftReview({ preview, preview: { trucks: listed }, visit, lift, resumin
     staying(truck).length > 0 &&
     html`<div data-staying><${Notice} tone="warning" title=${t("hold.stays")}><p>${namesText(truck)}</p><${Placements} row=${{ holds: staying(truck) }} /><//></div>`;
   const facts = html`
-    <${Doubts} ...${preview} />
+    <${Doubts} ...${reviewed ?? preview} />
+    ${isSigning && !trucks.length && html`<p>${t("holds.gone")}</p>`}
     ${alarmed.length > 0 && html`<${Notice} tone="danger">${t("hold.alarm")}<//>`}
     ${listed.length ? (chosen.length ? trucks : listed).map(truckFacts) : html`<p>${t("holds.only_lane")}</p>`}
   `;
@@ -202,14 +212,14 @@ function LiftReview({ preview, preview: { trucks: listed }, visit, lift, resumin
   };
   if (isSigning)
     return html`
-      <${Review} danger action=${t("order.release")} onSign=${liftAndSign} onBack=${() => setSigning(false)}>
+      <${Review} danger action=${t("order.release")} onSign=${liftAndSign} onBack=${() => setReviewed(null)}>
         ${facts}
         ${trucks.map(consequence)}
         <p><strong>${t("holds.reason")}</strong> ${reason}</p>
         ${mrns.map((mrn) => html`<${NoteSummary} mrn=${mrn} by=${by} />`)}
       <//>
     `;
-  const onSubmit = () => (mrns.length ? setSigning(true) : liftChosen().then(goOn));
+  const onSubmit = () => (mrns.length ? readPreview("", ids).then(setReviewed) : liftChosen().then(goOn));
   const choice = (holds, at) => {
     const joined = (name) =>
       placements({ holds })
@@ -231,8 +241,9 @@ function LiftReview({ preview, preview: { trucks: listed }, visit, lift, resumin
 }
 
 function LiftNoteReview({ task }) {
-  const [id, setId] = useState("");
-  if (id) return html`<div class="stack"><${Progress} ids=${[id]} /><${Done} /></div>`;
+  const [id, setId] = useState(/** @type {string | null} */ (null));
+  if (id !== null)
+    return html`<div class="stack">${id ? html`<${Progress} ids=${[id]} />` : html`<${NotDue} mrn=${task.movement} />`}<${Done} /></div>`;
   return html`
     <${Review} action=${t("holds.record")} onSign=${async () => setId(await signNote(task.movement, task.by))} onBack=${close} back=${t("cancel")}>
       <div><strong>${namesText(task)}</strong><${Placements} row=${task} /><p>${liftText(task)}</p></div>

@@ -66,7 +66,7 @@ async def get_lift_preview(
     movement: Annotated[str, Query(pattern="^([0-9A-Z]{18})?$", description="An MRN.")] = "",
     holds: Annotated[str, Query(max_length=6000, description="Ids of holds, separated by commas.")] = "",
 ) -> Response:
-    return json_response(await preview_lift(gateway.holds, movement, holds.split(",")), 200, NO_STORE)
+    return json_response(await preview_lift(gateway.holds, movement, holds.split(","), caller.id), 200, NO_STORE)
 
 
 class ReviewedHolds(BaseModel):
