@@ -311,6 +311,84 @@ def test_a_join_asks_before_it_drops_an_edit_and_can_be_undone(console, computer
     expect(mass).to_have_value("87")
 
 
+def test_undo_returns_to_the_form_before_another_encoding_and_ends_with_an_edit(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    upload(page, "#import", "a.csv", "HS code;Description;Gross weight, kg\n110100;Мука;90\n".encode("cp1251"))
+    page.click("[data-encoding=windows-1251]")
+    mass = field(page, "goods.0.gross_mass_g")
+    expect(mass).to_have_value("90")
+    page.fill("[name=carrier]", "kz/carrier")
+
+    for is_reloaded in (False, True):
+        mass.fill("900")
+        if is_reloaded:
+            expect(page.locator(".draft-note")).to_be_visible()
+            reload_once_stored(page, "carrier")
+        page.click("[data-encoding=windows-1252]")
+        page.click("#lose-edits")
+        page.click("#undo-file")
+
+        expect(mass).to_have_value("900")
+        expect(field(page, "goods.0.description")).to_have_value("Мука")
+        expect(page.locator("[name=carrier]")).to_have_value("kz/carrier")
+        expect(page.locator("main")).to_contain_text("Filled in from a.csv")
+
+    page.click("[data-encoding=windows-1252]")
+    page.click("#lose-edits")
+    expect(page.locator("#undo-file")).to_be_visible()
+    mass.fill("91")
+
+    expect(page.locator("#undo-file")).to_have_count(0)
+
+
+def test_undo_returns_to_the_form_before_all_steps_of_a_change_of_layout(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    field(page, "consignee").fill("Nur Bakery")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    field(page, "goods.0.hs").fill("732393")
+    field(page, "goods.0.hs").blur()
+    page.get_by_label("What column A holds").select_option("none")
+    page.get_by_label("What column B holds").select_option("description")
+    page.click("#confirm-layout")
+    page.click("#lose-edits")
+    expect(page.locator(".replaced li")).to_have_text(["Goods"])
+
+    page.click("#undo-file")
+
+    expect(field(page, "goods.0.hs")).to_have_value("732393")
+    expect(page.get_by_label("What column A holds")).to_have_value("description")
+    expect(page.locator("main")).to_contain_text("Filled in from invoice.csv")
+
+
+def test_undo_restores_what_the_notice_lists_after_further_readings(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    field(page, "consignee").fill("Nur Bakery")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    upload(page, "#import", "packing.csv", FILES["packing.csv"].replace(b"Sieve;90", b"Sieve;2000"))
+    page.click("#join-files")
+    page.get_by_role("button", name="leave it out").click()
+    page.click("#confirm-layout")
+    expect(field(page, "goods.0.hs")).to_have_value("960400")
+    expect(page.locator(".replaced li")).to_have_text(["Consignee: Nur Bakery"])
+
+    page.click("#undo-file")
+
+    expect(field(page, "consignee")).to_have_value("Nur Bakery")
+
+
+def test_a_join_keeps_edits_while_the_layout_is_not_confirmed(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    field(page, "goods.0.hs").fill("732393")
+    page.get_by_label("What column D holds").select_option("none")
+    expect(page.locator("#confirm-layout")).to_be_enabled()
+    upload(page, "#import", "packing.csv", FILES["packing.csv"])
+
+    page.click("#join-files")
+
+    expect(field(page, "goods.0.hs")).to_have_value("732393")
+
+
 def test_edited_goods_outlast_a_change_of_a_single_files_layout(console, computers):
     page = console.enter(computers, AGRO, "lodge")
     drop(page, {"invoice.csv": FILES["invoice.csv"]})
@@ -335,12 +413,23 @@ def test_a_question_names_its_unit_and_a_list_that_is_left_out_is_not_attached(c
     drop(page, {"invoice.csv": FILES["invoice.csv"]})
     upload(page, "#import", "packing.csv", FILES["packing.csv"].replace(b"Sieve;90", b"Sieve;2000"))
     page.click("#join-files")
-    expect(page.locator(".sheet-result")).to_contain_text(re.compile(r"Sieve: 90\spcs / 2.000\spcs"))
+    expect(page.locator(".sheet-result")).to_contain_text(re.compile(r"Sieve: 90\spcs / 2.000\spcs.* packing\.csv"))
 
     page.get_by_role("button", name="leave it out").click()
     page.click("#confirm-layout")
 
     expect(page.get_by_text("Filled in from")).to_have_text("Filled in from invoice.csv")
+    expect(page.locator(".remarks")).to_contain_text("packing.csv is not used")
+
+
+def test_an_answer_names_its_unit(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"] + b"Brush;960390;10;50\n"})
+    upload(page, "#import", "packing.csv", FILES["packing.csv"] + b"Scoop;5;1;2\n")
+
+    page.click("#join-files")
+
+    expect(page.locator(".readings button", has_text="Brush")).to_have_text(re.compile(r"\(10\spcs\)"))
 
 
 def test_typed_codes_outlast_a_reload_while_a_joined_file_has_a_question(console, computers):

@@ -33,7 +33,7 @@ function isKnown(value) {
  * The importer writes a quantity with its unit's code, such as `2000 H87`. What it quotes from a file stays as it is.
  * @param {string} text
  */
-const withUnitNames = (text) =>
+export const withUnitNames = (text) =>
   text.replace(/'[^']*'|"[^"]*"|\b(\d+(?:\.\d+)?) ([A-Z][A-Z\d]{1,2})\b/g, (found, amount, unit) =>
     unit && hasWord(unitKey(unit)) ? quantityText({ amount, unit }) : found,
   );

@@ -5,6 +5,7 @@ import { hex, randomBytes } from "../../core/bytes.js";
 import { currencyDigits } from "../../core/format.js";
 import { sumOf } from "../clearance/figures.js";
 import { CITATION_KIND } from "../journeys/onward.js";
+import { withListName } from "./lists.js";
 
 export const DEFAULT_CURRENCY = "USD";
 const CERTIFICATES = {
@@ -140,12 +141,17 @@ export function replacedEntries(before, after, initial) {
   const kept = after.content.documents ?? [];
   const isMissing = (document) => !kept.some((each) => documentKey(each) === documentKey(document));
   const files = before.content.documents?.map(({ file }) => file) ?? [];
+  // An earlier reading has replaced such an entry, and has said so.
+  const wasReplaced = (name, value) =>
+    !isSame(value, before.content[name]) && isSame(before.content[name], before.fromFile?.read.content?.[name]);
   const goods = goodsOf(before.content);
   const hasOwnGoods =
     !isEmpty(pruned(goods)) && ![before.fromFile?.goods, goodsOf(initial.content)].some((each) => isSame(each, goods));
   return [
     ...Object.entries(head)
-      .filter(([name, value]) => !isEmpty(pruned(value)) && !isSame(value, after.content[name]))
+      .filter(
+        ([name, value]) => !isEmpty(pruned(value)) && !isSame(value, after.content[name]) && !wasReplaced(name, value),
+      )
       .map(([name, value]) => ({ name, text: typeof value === "string" ? value : "" })),
     ...documents.filter(isMissing).map(({ number }) => ({ name: "documents", text: number })),
     ...files
@@ -281,6 +287,10 @@ export function imported(values, { report, file, lists }, initial) {
   const unused = (report.warning_messages ?? []).flatMap(({ code, params }) =>
     code === "sheet.list_unused" ? [params.name] : [],
   );
+  const named = (message) =>
+    message?.code === "sheet.list_unused"
+      ? { ...message, params: { name: withListName(message.params.name, lists) } }
+      : message;
   const subject = (hasSubject && report.subject) || values.subject;
   return {
     ...values,
@@ -307,7 +317,7 @@ export function imported(values, { report, file, lists }, initial) {
     cleared: isList ? values.cleared : undefined,
     remarks: [
       ...dropped,
-      ...report.warnings.map((english, at) => ({ english, message: report.warning_messages?.[at] })),
+      ...report.warnings.map((english, at) => ({ english, message: named(report.warning_messages?.[at]) })),
     ],
   };
 }

@@ -13,7 +13,7 @@ import { Remarks } from "./review.js";
 import { LODGE, SLOW_MS } from "./sealing.js";
 import { FileReading } from "./sheet.js";
 
-/** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, beforeReading?: object, isRecoded?: boolean }} Dropped */
+/** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, isRecoded?: boolean }} Dropped */
 
 function Attached({ form }) {
   const { original, lists = [] } = form.values;
@@ -64,7 +64,9 @@ export function FromFile({ form, kind, initial }) {
   const lastDropped = useRef(/** @type {Dropped} */ ({ files: [] }));
   const [further, setFurther] = useState(/** @type {File[] | null} */ (null));
   const [question, setQuestion] = useState(/** @type {any} */ (null));
-  const beforeFile = useRef(/** @type {any} */ (null));
+  const lastRead = useRef(/** @type {any} */ (null));
+  // Undo returns to the form before the notice's entries were replaced. It ends with the next edit, which it would lose.
+  const undoTarget = () => (lastRead.current?.values === form.values ? lastRead.current.before : null);
   const { run, busy, error } = useAction(async (/** @type {any} */ chosen, /** @type {any} */ given) => {
     const { file, lists, openedBy } = chosen.files ? await sortDropped(chosen.files) : chosen;
     // An encoding holds for the files that were dropped together, and never for the next ones.
@@ -85,9 +87,11 @@ export function FromFile({ form, kind, initial }) {
     const { report } = found;
     const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
     const isReadAgain = file === reading?.file;
-    const keepsEdits = isJoined || ((isReadAgain || isRecoded) && form.values.fromFile?.goods);
+    const isFollowUp = isJoined || isReadAgain || isRecoded;
+    const keepsEdits = isJoined || (isFollowUp && form.values.fromFile?.goods);
     // While questions are open, the form has no goods, so the reading keeps what was typed.
-    const beforeReading = (reading?.isOpen && chosen.beforeReading) || (keepsEdits ? form.values : undefined);
+    const beforeReading =
+      (isFollowUp && reading?.isOpen && reading.beforeReading) || (keepsEdits ? form.values : undefined);
     const next = { ...found, file, lists, openedBy, encoding, isJoined, beforeReading, given: given ?? {}, isOpen };
     // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const typed = withoutFile(form.values, isReadAgain);
@@ -98,7 +102,9 @@ export function FromFile({ form, kind, initial }) {
     setQuestion(isAsked ? { chosen, given } : null);
     if (isAsked) return;
     if (given && !isOpen) saveLayouts(found);
-    if (chosen.files && !isRecoded) beforeFile.current = { values: form.values, reading };
+    // Readings share one notice and one Undo while questions are open, or while the notice still offers it.
+    const isContinued = isFollowUp && (reading?.isOpen || (undoTarget() && form.values.replaced.length > 0));
+    const before = isContinued ? undoTarget() : { values: form.values, reading };
     setReading(next);
     // The typed cells come back once the questions are answered.
     const entries = beforeReading
@@ -106,9 +112,10 @@ export function FromFile({ form, kind, initial }) {
           ({ name }) => losesEdits || name !== "goods",
         )
       : replacedEntries(form.values, values, initial);
-    if (isReadAgain) entries.unshift(...(values.replaced ?? []));
+    if (isContinued) entries.unshift(...(values.replaced ?? []));
     const replaced = [...new Map(entries.map((each) => [JSON.stringify(each), each])).values()];
     form.replace({ ...values, replaced, encoding, unconfirmed: isOpen ? next : undefined });
+    lastRead.current = { before, values: form.values };
     // A cell that could not be read is marked at once, when its row has appeared. What is only missing is not an error yet.
     if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))
       setTimeout(() => form.validate());
@@ -123,11 +130,17 @@ export function FromFile({ form, kind, initial }) {
   const earlier = (reading ? [reading.file, ...reading.lists, ...reading.openedBy] : [original, ...lists]).filter(
     Boolean,
   );
-  const drop = (files) => (reading || fromFile?.goods ? setFurther(files) : take({ files }));
+  const drop = (files) => {
+    // Leaving a field settles what was typed in it. After the reading, that would count as an edit.
+    if (document.activeElement?.matches("input[type=text]")) /** @type {HTMLElement} */ (document.activeElement).blur();
+    if (reading || fromFile?.goods) setFurther(files);
+    else take({ files });
+  };
   const undo = () => {
-    setReading(beforeFile.current.reading);
-    form.replace(beforeFile.current.values);
-    beforeFile.current = null;
+    const before = undoTarget();
+    setQuestion(null);
+    setReading(before.reading);
+    form.replace(before.values);
   };
   const keepEdits = () => {
     setQuestion(null);
@@ -149,9 +162,9 @@ export function FromFile({ form, kind, initial }) {
     <${UnreadableFile} error=${error} onEncoding=${(encoding) => take({ ...lastDropped.current, encoding })} />
     ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${take} onCancel=${() => setFurther(null)} />`}
     ${question && html`<${LostEdits} onLose=${loseEdits} onKeep=${keepEdits} />`}
-    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, beforeReading: reading?.beforeReading, isRecoded: true })} />`}
+    ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, isRecoded: true })} />`}
     <${Attached} form=${form} />
-    <${Replaced} entries=${form.values.replaced} onUndo=${beforeFile.current && undo} />
+    <${Replaced} entries=${form.values.replaced} onUndo=${!busy && undoTarget() && undo} />
     ${reading?.isOpen && reading.beforeReading && html`<${Notice}>${t("lodge.further.returns")}<//>`}
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />

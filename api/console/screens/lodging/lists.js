@@ -12,6 +12,9 @@ const isSheet = ({ name }) => /\.(xlsx?|ods|csv|tsv|txt)$/i.test(name);
 /** Whether the files can be read together: sheets, with at most one declaration. */
 export const areOneConsignment = (files) => files.filter((each) => !isSheet(each)).length <= 1;
 
+/** The gateway names the further files by their places, from `(2)`. Return such a place with the file's name instead. */
+export const withListName = (place, lists) => place.replace(/^\((\d+)\)/, (all, n) => lists[n - 2]?.name ?? all);
+
 /** @returns {Promise<Dropped>} */
 export async function sortDropped(files) {
   const [first, ...others] = files.toSorted((a, b) => Number(isSheet(a)) - Number(isSheet(b)));

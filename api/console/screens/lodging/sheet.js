@@ -3,9 +3,11 @@
 import { currencyDigits, decimal, mass, money } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { Button, Card, html, messageSentence, Notice } from "../../ui/index.js";
+import { withUnitNames } from "../../ui/message.js";
 import { quantityText } from "../../ui/payload.js";
 import { useLayoutEffect, useRef } from "../../vendor/hooks.js";
 import { fileOf, SheetGrid } from "./grid.js";
+import { withListName } from "./lists.js";
 
 const CONFIRM = "sheet.confirm";
 const NO_UNIT = "sheet.no_unit"; // the grid has a chooser for it
@@ -13,12 +15,12 @@ const SHOWN_ITEMS = 8;
 
 const sentence = (message) => messageSentence(message, message.text);
 
-function Question({ question, answer }) {
+function Question({ question, lists, answer }) {
   const reading = ({ label, answers }) =>
-    html`<li><${Button} small onClick=${() => answer(answers)}>${sentence(label)}<//></li>`;
+    html`<li><${Button} small onClick=${() => answer(answers)}>${withUnitNames(sentence(label))}<//></li>`;
   return html`
     <div>
-      <p>${sentence(question)} <span class="small muted">${question.path}</span></p>
+      <p>${sentence(question)} <span class="small muted">${withListName(question.path, lists)}</span></p>
       ${question.readings.length > 0 && html`<ul class="readings actions">${question.readings.map(reading)}</ul>`}
     </div>
   `;
@@ -69,13 +71,13 @@ function ControlTotals({ totals }) {
   `;
 }
 
-function Confirmation({ report: { questions, sheets }, answer }) {
+function Confirmation({ report: { questions, sheets }, lists, answer }) {
   const doubts = questions.flatMap((each) => each.doubts);
   const others = questions.filter(({ code }) => code !== CONFIRM);
   const isIncomplete =
     others.length > 0 ||
     sheets.some(({ layout }) => Object.entries(layout).some(([key, text]) => key.startsWith("units.") && !text));
-  const show = (question) => html`<${Question} question=${question} answer=${answer} />`;
+  const show = (question) => html`<${Question} question=${question} lists=${lists} answer=${answer} />`;
   return html`
     ${others.filter(({ code }) => code !== NO_UNIT).map((each) => html`<${Notice} tone="danger">${show(each)}<//>`)}
     ${doubts.length > 0 && html`<${Notice} tone="warning"><div class="sheet-doubts">${doubts.map(show)}</div><//>`}
@@ -122,7 +124,7 @@ export function FileReading({ reading: { file, lists, report, saved, given, isOp
         <div class="sheet-result">
           <${Result} report=${report} />
           <${ControlTotals} totals=${totals} />
-          ${isOpen && html`<${Confirmation} report=${report} answer=${change} />`}
+          ${isOpen && html`<${Confirmation} report=${report} lists=${lists} answer=${change} />`}
         </div>
       </fieldset>
     <//>
