@@ -382,6 +382,7 @@ def test_a_join_keeps_edits_while_the_layout_is_not_confirmed(console, computers
     field(page, "goods.0.hs").fill("732393")
     page.get_by_label("What column D holds").select_option("none")
     expect(page.locator("#confirm-layout")).to_be_enabled()
+    expect(field(page, "consignee")).to_have_count(0)  # what was typed now would be lost
     upload(page, "#import", "packing.csv", FILES["packing.csv"])
 
     page.click("#join-files")

@@ -234,6 +234,18 @@ function DeclarationForm({
       ${kind === LODGE && html`<${Button} icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`}
     </div>
   `;
+  // The entries return as they were when the layout was opened, so anything typed meanwhile would be lost.
+  const areEntriesSetAside = Boolean(form.values.unconfirmed?.beforeReading);
+  const entries = html`
+    <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form, field)}<//>
+    <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${goodsForm} refusal=${refusal} remembered=${remembered} /><//>
+    <${Totals} form=${form} field=${field} />
+    <${Terms} form=${form} field=${field} />
+    <${Documents} form=${form} field=${field} canSeal=${canSeal} />
+    ${keepsTextsSealed && html`<${Notice} icon="lock">${t("lodge.seal_texts.kept")}<//>`}
+    ${canSeal && !mustSeal && !keepsTextsSealed && html`<${CheckboxField} form=${form} name="seal_texts" label=${t("lodge.seal_texts")} hint=${t(before ? "lodge.seal_texts.earlier" : "lodge.seal_texts.hint")} />`}
+    ${!canSeal && html`<${CheckboxField} form=${form} name="leave_open" label=${t("lodge.leave_open")} hint=${t("lodge.leave_open.hint")} />`}
+  `;
   return html`
     ${!isSigned && notice}
     <div class="lodge">
@@ -241,14 +253,7 @@ function DeclarationForm({
         cancel=${before ? href("declaration", initial.subject) : href("declarations")} aids=${contentAids}
         review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
         <${FromFile} form=${form} kind=${kind} initial=${initial} />
-        <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form, field)}<//>
-        <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${goodsForm} refusal=${refusal} remembered=${remembered} /><//>
-        <${Totals} form=${form} field=${field} />
-        <${Terms} form=${form} field=${field} />
-        <${Documents} form=${form} field=${field} canSeal=${canSeal} />
-        ${keepsTextsSealed && html`<${Notice} icon="lock">${t("lodge.seal_texts.kept")}<//>`}
-        ${canSeal && !mustSeal && !keepsTextsSealed && html`<${CheckboxField} form=${form} name="seal_texts" label=${t("lodge.seal_texts")} hint=${t(before ? "lodge.seal_texts.earlier" : "lodge.seal_texts.hint")} />`}
-        ${!canSeal && html`<${CheckboxField} form=${form} name="leave_open" label=${t("lodge.leave_open")} hint=${t("lodge.leave_open.hint")} />`}
+        ${!areEntriesSetAside && entries}
       <//>
     </div>
   `;
