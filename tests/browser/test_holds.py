@@ -77,6 +77,7 @@ def test_a_carrier_sees_the_instruction(offline, post):
     expect(offline.locator("#next-step")).not_to_contain_text("No action")
 
 
+@pytest.mark.parametrize("escort", [NEWEST_ESCORT])
 def test_a_card_leads_to_a_reading_to_the_signed_hold_and_to_the_findings_before_lifting(offline, post):
     mrn = post.border.trip(post.border.declare(containers=[box(1)]), "at_border", containers=[box(1)])
     status = status_of(mrn)
