@@ -376,6 +376,21 @@ def test_undo_restores_what_the_notice_lists_after_further_readings(console, com
     expect(field(page, "consignee")).to_have_value("Nur Bakery")
 
 
+def test_a_typed_part_of_a_field_that_a_reading_keeps_is_not_called_replaced(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": b"Terms: FCA Bakhty\n" + FILES["invoice.csv"]})
+    place = page.get_by_label("Place of delivery")
+    expect(place).to_have_value("Bakhty")
+    place.fill("Tacheng")
+    upload(page, "#import", "packing.csv", FILES["packing.csv"])
+
+    page.click("#join-files")
+
+    expect(field(page, "goods.0.gross_mass_g")).to_have_value("186")
+    expect(place).to_have_value("Tacheng")
+    expect(page.locator(".replaced li")).to_have_count(0)
+
+
 def test_a_join_keeps_edits_while_the_layout_is_not_confirmed(console, computers):
     page = console.enter(computers, AGRO, "lodge")
     drop(page, {"invoice.csv": FILES["invoice.csv"]})
@@ -383,7 +398,10 @@ def test_a_join_keeps_edits_while_the_layout_is_not_confirmed(console, computers
     page.get_by_label("What column D holds").select_option("none")
     expect(page.locator("#confirm-layout")).to_be_enabled()
     expect(field(page, "consignee")).to_have_count(0)  # what was typed now would be lost
+    page.get_by_role("button", name="Review and sign").click()
+    expect(page.locator(".error-summary li")).to_have_text([re.compile("once you confirm the layout")])
     upload(page, "#import", "packing.csv", FILES["packing.csv"])
+    expect(page.locator("main")).to_contain_text("Your answers about the layout are not confirmed")
 
     page.click("#join-files")
 

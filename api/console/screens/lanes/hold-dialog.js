@@ -196,7 +196,7 @@ function LiftReview({ preview, preview: { trucks: listed }, visit, lift, resumin
   `;
   const consequence = (truck) =>
     staying(truck).length > 0 &&
-    html`<div data-staying><${Notice} tone="warning" title=${t("hold.stays")}><p>${namesText(truck)}</p><${Placements} row=${{ holds: staying(truck) }} /><//></div>`;
+    html`<div data-staying><${Notice} tone="warning" title=${t(truck.movement ? "hold.stays_on_trip" : "hold.stays", { mrn: truck.movement })}><p>${namesText(truck)}</p><${Placements} row=${{ holds: staying(truck) }} /><//></div>`;
   const facts = html`
     <${Doubts} ...${reviewed ?? preview} />
     ${isSigning && !trucks.length && html`<p>${t("holds.gone")}</p>`}

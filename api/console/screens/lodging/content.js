@@ -132,6 +132,12 @@ function typedHead(values, initial) {
   return { ...Object.fromEntries(members), documents: documents.filter(isNew) };
 }
 
+/** The user may have typed one member of a field, such as the place of the delivery terms, and a file the others. */
+const isPartOf = (typed, whole) =>
+  typed?.constructor === Object
+    ? Object.entries(typed).every(([name, member]) => isPartOf(member, whole?.[name]))
+    : isSame(typed, whole);
+
 /**
  * Return what the user had entered in `before` and a file has replaced in `after`. Each has the `name` of its field,
  * and its `text` if it is one.
@@ -150,7 +156,8 @@ export function replacedEntries(before, after, initial) {
   return [
     ...Object.entries(head)
       .filter(
-        ([name, value]) => !isEmpty(pruned(value)) && !isSame(value, after.content[name]) && !wasReplaced(name, value),
+        ([name, value]) =>
+          !isEmpty(pruned(value)) && !isPartOf(value, after.content[name]) && !wasReplaced(name, value),
       )
       .map(([name, value]) => ({ name, text: typeof value === "string" ? value : "" })),
     ...documents.filter(isMissing).map(({ number }) => ({ name: "documents", text: number })),

@@ -47,7 +47,7 @@ import {
 } from "./content.js";
 import { Party, Terms } from "./details.js";
 import { backTo } from "./files.js";
-import { FromFile } from "./from-file.js";
+import { areEntriesSetAside, FromFile } from "./from-file.js";
 import { GoodsEditor } from "./goods.js";
 import { COLUMNS, rememberedGoods } from "./items.js";
 import { loadDeclarations } from "./list.js";
@@ -234,8 +234,6 @@ function DeclarationForm({
       ${kind === LODGE && html`<${Button} icon="plus" href=${href("lodge")}>${t("lodge.title")}<//>`}
     </div>
   `;
-  // The entries return as they were when the layout was opened, so anything typed meanwhile would be lost.
-  const areEntriesSetAside = Boolean(form.values.unconfirmed?.beforeReading);
   const entries = html`
     <${Consignment} form=${form} kind=${kind} field=${field} carriers=${carriers}>${headFields?.(form, field)}<//>
     <${Card} title=${t("declaration.goods")} flush><${GoodsEditor} form=${goodsForm} refusal=${refusal} remembered=${remembered} /><//>
@@ -253,7 +251,7 @@ function DeclarationForm({
         cancel=${before ? href("declaration", initial.subject) : href("declarations")} aids=${contentAids}
         review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
         <${FromFile} form=${form} kind=${kind} initial=${initial} />
-        ${!areEntriesSetAside && entries}
+        ${!areEntriesSetAside(form.values) && entries}
       <//>
     </div>
   `;

@@ -2,7 +2,7 @@
 
 import { get, query } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
-import { Button, DropZone, html, Notice, plainLabel, useAction } from "../../ui/index.js";
+import { Button, DropZone, html, Notice, plainLabel, useAction, useCheck } from "../../ui/index.js";
 import { useRef, useState } from "../../vendor/hooks.js";
 import { ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { OtherEncoding, UnreadableFile } from "../records/unreadable.js";
@@ -14,6 +14,9 @@ import { LODGE, SLOW_MS } from "./sealing.js";
 import { FileReading } from "./sheet.js";
 
 /** @typedef {{ files: File[], encoding?: string, isJoined?: boolean, isRecoded?: boolean }} Dropped */
+
+/** The entries return as they were when the layout was opened, so anything typed meanwhile would be lost. */
+export const areEntriesSetAside = (values) => Boolean(values.unconfirmed?.beforeReading);
 
 function Attached({ form }) {
   const { original, lists = [] } = form.values;
@@ -34,12 +37,13 @@ function Replaced({ entries, onUndo }) {
 const namesOf = (files) => files.map(({ name }) => name).join(", ");
 
 /** Asks what further files are, because an invoice and its packing list may come one after the other. */
-function FurtherFiles({ earlier, dropped, onFiles, onCancel }) {
+function FurtherFiles({ earlier, dropped, hasOpenAnswers, onFiles, onCancel }) {
   const joined = [...earlier.filter(({ name }) => !dropped.some((each) => each.name === name)), ...dropped];
   const mayJoin = earlier.length > 0 && joined.length > dropped.length && areOneConsignment(joined);
   return html`
     <${Notice} tone="warning" role="alert" title=${t("lodge.further", { name: namesOf(dropped) })}>
       ${mayJoin && html`<p>${t("lodge.further.typed")}</p>`}
+      ${hasOpenAnswers && html`<p>${t("lodge.further.unconfirmed")}</p>`}
       <div class="actions">
         ${mayJoin && html`<${Button} small variant="primary" id="join-files" onClick=${() => onFiles({ files: joined, isJoined: true })}>${t("lodge.further.join", { name: namesOf(earlier) })}<//>`}
         <${Button} small id="replace-files" onClick=${() => onFiles({ files: dropped })}>${t("lodge.further.replace")}<//>
@@ -150,22 +154,24 @@ export function FromFile({ form, kind, initial }) {
   };
   const loseEdits = () => run({ ...question.chosen, mayLoseEdits: true }, question.given);
   const answer = (more) => run(reading, { ...reading.given, confirm: "", ...more });
+  useCheck(form, "file", () => areEntriesSetAside(form.values) && t("lodge.further.returns"));
   const reset = () => {
     forgetLayouts(reading);
     run(reading, undefined);
   };
+  const hasOpenAnswers = reading?.isOpen && Object.keys(reading.given).length > 0;
   const isFilled = Boolean(form.values.original || reading) || kind !== LODGE;
   return html`
     <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && drop(files)}>
       <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
     <${UnreadableFile} error=${error} onEncoding=${(encoding) => take({ ...lastDropped.current, encoding })} />
-    ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} onFiles=${take} onCancel=${() => setFurther(null)} />`}
+    ${further && html`<${FurtherFiles} earlier=${earlier} dropped=${further} hasOpenAnswers=${hasOpenAnswers} onFiles=${take} onCancel=${() => setFurther(null)} />`}
     ${question && html`<${LostEdits} onLose=${loseEdits} onKeep=${keepEdits} />`}
     ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, isRecoded: true })} />`}
     <${Attached} form=${form} />
     <${Replaced} entries=${form.values.replaced} onUndo=${!busy && undoTarget() && undo} />
-    ${reading?.isOpen && reading.beforeReading && html`<${Notice}>${t("lodge.further.returns")}<//>`}
+    ${areEntriesSetAside(form.values) && html`<${Notice}>${t("lodge.further.returns")}<//>`}
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />
   `;
