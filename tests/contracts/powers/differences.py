@@ -26,6 +26,8 @@ from tests.support.harnesses.memory_post import T, present
 SUCCESSORS = {"escort": (11, 12), "declaration": (6, 7)}
 # No verdict reads these rows. `tests/contracts/lots` has their model.
 _BOOKKEEPING = ("contract/", "shortages/", "objections/", "documents/objected/", "sealed_number/")
+# The contract `standing` derives these from the records and the rows above. `tests/contracts/standing` has their model.
+_DERIVED = ("derived/", "standings/")
 
 
 class Side(NamedTuple):
@@ -149,7 +151,8 @@ def is_intended(difference):
 def _run(state, time_ms, height, inputs):
     result, changes = run_block(state, time_ms, height, inputs)
     after = changed(state, changes)
-    written = {key: raw for key, raw in changes.items() if raw != state.get(key) and not key.startswith(_BOOKKEEPING)}
+    ignored = _BOOKKEEPING + _DERIVED
+    written = {key: raw for key, raw in changes.items() if raw != state.get(key) and not key.startswith(ignored)}
     side = Side(result.outcomes, written, {}, {})
     for key, raw in written.items():
         contract = key.partition("/")[0]
