@@ -345,19 +345,61 @@ def test_undo_returns_to_the_form_before_all_steps_of_a_change_of_layout(console
     page = console.enter(computers, AGRO, "lodge")
     field(page, "consignee").fill("Nur Bakery")
     drop(page, {"invoice.csv": FILES["invoice.csv"]})
-    field(page, "goods.0.hs").fill("732393")
-    field(page, "goods.0.hs").blur()
-    page.get_by_label("What column A holds").select_option("none")
-    page.get_by_label("What column B holds").select_option("description")
-    page.click("#confirm-layout")
-    page.click("#lose-edits")
-    expect(page.locator(".replaced li")).to_have_text(["Goods"])
+    edit_first_item(page)
+    swap_columns(page)
 
     page.click("#undo-file")
 
     expect(field(page, "goods.0.hs")).to_have_value("732393")
     expect(page.get_by_label("What column A holds")).to_have_value("description")
     expect(page.locator("main")).to_contain_text("Filled in from invoice.csv")
+
+
+def swap_columns(page):
+    page.get_by_label("What column A holds").select_option("none")
+    page.get_by_label("What column B holds").select_option("description")
+    page.click("#confirm-layout")
+    page.click("#lose-edits")
+    expect(page.locator(".replaced li")).to_have_text(["Goods"])
+
+
+def edit_first_item(page):
+    field(page, "goods.0.hs").fill("732393")
+    field(page, "goods.0.hs").blur()
+
+
+@pytest.mark.parametrize("undone", ["confirmed", "forgotten"])
+def test_undo_also_returns_to_the_layout_that_was_kept_before(console, computers, undone):
+    page = console.enter(computers, AGRO, "lodge")
+    drop(page, {"invoice.csv": FILES["invoice.csv"]})
+    edit_first_item(page)
+    swap_columns(page)
+    if undone == "forgotten":
+        edit_first_item(page)
+        for answer in ("#keep-edits", "#lose-edits"):
+            page.click("#forget-answers")
+            page.click(answer)
+
+    page.click("#undo-file")
+
+    expect(page.locator(".replaced")).to_have_count(0)
+    drop(page, {"next.csv": FILES["invoice.csv"]}, "#replace-files")
+    expect(field(page, "goods.0.description")).to_have_value("Sieve" if undone == "confirmed" else "960400")
+
+
+def test_the_notice_drops_what_is_typed_again_and_can_then_be_closed(console, computers):
+    page = console.enter(computers, AGRO, "lodge")
+    field(page, "consignee").fill("Nur Bakery")
+    field(page, "goods.0.description").fill("Flour sieve")
+    drop(page, {"wheat.xml": XML})
+    expect(page.locator(".replaced li")).to_have_text(["Consignee: Nur Bakery", "Goods"])
+
+    field(page, "consignee").fill("Nur Bakery LLP")
+
+    expect(page.locator(".replaced li")).to_have_text(["Goods"])
+    page.click("#close-replaced")
+    expect(page.locator(".replaced")).to_have_count(0)
+    expect(field(page, "consignee")).to_have_value("Nur Bakery LLP")
 
 
 def test_undo_restores_what_the_notice_lists_after_further_readings(console, computers):

@@ -7,7 +7,7 @@ import { useRef, useState } from "../../vendor/hooks.js";
 import { ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { OtherEncoding, UnreadableFile } from "../records/unreadable.js";
 import { imported, replacedEntries, withEdits, withoutFile } from "./content.js";
-import { forgetLayouts, readWithSaved, saveLayouts } from "./layouts.js";
+import { forgetLayouts, readWithSaved, saveLayouts, storeLayouts } from "./layouts.js";
 import { areOneConsignment, requestBody, sortDropped } from "./lists.js";
 import { Remarks } from "./review.js";
 import { LODGE, SLOW_MS } from "./sealing.js";
@@ -27,11 +27,18 @@ function Attached({ form }) {
   return html`<${Notice} tone="success" title=${t("lodge.imported", { name })} action=${action}>${t("lodge.imported.about")}<//>`;
 }
 
-function Replaced({ entries, onUndo }) {
-  if (!entries?.length) return null;
+function Replaced({ form, onUndo }) {
+  const { replaced = [], content, fromFile } = form.values;
+  const isTypedAgain = ({ name }) =>
+    typeof content[name] === "string" && content[name] !== fromFile?.read.content?.[name];
+  const entries = fromFile?.goods ? replaced.filter((each) => !isTypedAgain(each)) : replaced;
+  if (!entries.length) return null;
   const line = ({ name, text }) => html`<li>${text ? pair(plainLabel(name), text) : plainLabel(name)}</li>`;
-  const undo = onUndo && html`<${Button} small id="undo-file" onClick=${onUndo}>${t("lodge.replaced.undo")}<//>`;
-  return html`<${Notice} tone="warning" role="alert" title=${t("lodge.replaced")} action=${undo}><ul class="replaced">${entries.map(line)}</ul><//>`;
+  const close = () => form.replace({ ...form.values, replaced: [] });
+  const action = onUndo
+    ? html`<${Button} small id="undo-file" onClick=${onUndo}>${t("lodge.replaced.undo")}<//>`
+    : html`<${Button} small id="close-replaced" onClick=${close}>${t("close")}<//>`;
+  return html`<${Notice} tone="warning" role="alert" title=${t("lodge.replaced")} action=${action}><ul class="replaced">${entries.map(line)}</ul><//>`;
 }
 
 const namesOf = (files) => files.map(({ name }) => name).join(", ");
@@ -85,9 +92,11 @@ export function FromFile({ form, kind, initial }) {
       );
       return get(query("v1/import", { home, partner, answer, encoding }), options);
     };
-    const found = given
-      ? { ...reading, report: await read({ ...reading.saved, ...given }) }
-      : await readWithSaved(read);
+    const saved = chosen.forgetsLayout ? {} : reading?.saved;
+    const found =
+      given || chosen.forgetsLayout
+        ? { ...reading, saved, report: await read({ ...saved, ...given }) }
+        : await readWithSaved(read);
     const { report } = found;
     const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
     const isReadAgain = file === reading?.file;
@@ -105,10 +114,12 @@ export function FromFile({ form, kind, initial }) {
     const isAsked = losesEdits && !chosen.mayLoseEdits;
     setQuestion(isAsked ? { chosen, given } : null);
     if (isAsked) return;
-    if (given && !isOpen) saveLayouts(found);
+    const layouts = chosen.forgetsLayout ? forgetLayouts(reading) : [];
+    if (given && !isOpen) layouts.push(...saveLayouts(found));
     // Readings share one notice and one Undo while questions are open, or while the notice still offers it.
     const isContinued = isFollowUp && (reading?.isOpen || (undoTarget() && form.values.replaced.length > 0));
-    const before = isContinued ? undoTarget() : { values: form.values, reading };
+    const before = isContinued ? undoTarget() : { values: form.values, reading, layouts: [] };
+    before?.layouts.unshift(...layouts);
     setReading(next);
     // The typed cells come back once the questions are answered.
     const entries = beforeReading
@@ -144,7 +155,9 @@ export function FromFile({ form, kind, initial }) {
     const before = undoTarget();
     setQuestion(null);
     setReading(before.reading);
-    form.replace(before.values);
+    storeLayouts(before.layouts);
+    // An earlier notice would look as if Undo had failed.
+    form.replace({ ...before.values, replaced: [] });
   };
   const keepEdits = () => {
     setQuestion(null);
@@ -155,10 +168,7 @@ export function FromFile({ form, kind, initial }) {
   const loseEdits = () => run({ ...question.chosen, mayLoseEdits: true }, question.given);
   const answer = (more) => run(reading, { ...reading.given, confirm: "", ...more });
   useCheck(form, "file", () => areEntriesSetAside(form.values) && t("lodge.further.returns"));
-  const reset = () => {
-    forgetLayouts(reading);
-    run(reading, undefined);
-  };
+  const reset = () => run({ ...reading, forgetsLayout: true }, undefined);
   const hasOpenAnswers = reading?.isOpen && Object.keys(reading.given).length > 0;
   const isFilled = Boolean(form.values.original || reading) || kind !== LODGE;
   return html`
@@ -170,7 +180,7 @@ export function FromFile({ form, kind, initial }) {
     ${question && html`<${LostEdits} onLose=${loseEdits} onKeep=${keepEdits} />`}
     ${encoding && !error && earlier.length > 0 && html`<${OtherEncoding} chosen=${encoding} onEncoding=${(other) => take({ files: earlier, encoding: other, isJoined: reading?.isJoined, isRecoded: true })} />`}
     <${Attached} form=${form} />
-    <${Replaced} entries=${form.values.replaced} onUndo=${!busy && undoTarget() && undo} />
+    ${!busy && html`<${Replaced} form=${form} onUndo=${undoTarget() && undo} />`}
     ${areEntriesSetAside(form.values) && html`<${Notice}>${t("lodge.further.returns")}<//>`}
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />

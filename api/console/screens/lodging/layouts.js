@@ -49,9 +49,17 @@ export function saveLayouts(reading) {
       .filter(([key]) => !/^(buyer$|encoding$|fields\.)/.test(key))
       .map(([key, text]) => [`file${at + 1}.${key}`, text]),
   );
-  for (const key of storageKeys(reading)) localStorage.setItem(key, JSON.stringify(Object.fromEntries(entries)));
+  return storeLayouts(storageKeys(reading).map((key) => [key, JSON.stringify(Object.fromEntries(entries))]));
 }
 
-export function forgetLayouts(reading) {
-  for (const key of storageKeys(reading)) localStorage.removeItem(key);
+export const forgetLayouts = (reading) => storeLayouts(storageKeys(reading).map((key) => [key, null]));
+
+/** Write the texts, of which null deletes its key. Return those that undo this. */
+export function storeLayouts(entries) {
+  const before = entries.map(([key]) => [key, localStorage.getItem(key)]);
+  for (const [key, text] of entries) {
+    if (text === null) localStorage.removeItem(key);
+    else localStorage.setItem(key, text);
+  }
+  return before;
 }
