@@ -46,19 +46,23 @@ def _fields_of(participant: Participant) -> dict[str, Any]:
     return {"roles": participant.roles, "steps": participant.steps, "post": participant.post}
 
 
-def placed_yard(working: WorkingSet, statement: Statement) -> Yard | None:
-    """Return the yard that a registrar's statement would newly put at a place."""
+def may_place_yard(working: WorkingSet, statement: Statement) -> bool:
     signer = load_participant(working, statement.iss) if statement.kind in _PLACING_KINDS else None
-    if signer is None or REGISTRAR not in signer.roles or not is_valid_payload(statement):
+    return signer is not None and REGISTRAR in signer.roles and is_valid_payload(statement)
+
+
+def placed_yard(working: WorkingSet, statement: Statement, earlier: Iterable[Statement] = ()) -> Yard | None:
+    """Return the yard that a registrar's statement would newly put at a place, after the `earlier` changes of it."""
+    if not may_place_yard(working, statement):
         return None
     record = load_participant(working, statement.sub)
-    if (record is None) != (statement.kind == "registry.enrol"):  # execution rejects these
-        return None
-    if record is None:
-        return yard_of(statement.sub, statement.payload)
-    yard = yard_of(record.id, {**_fields_of(record), **statement.payload})
+    fields = _fields_of(record) if record else {}
+    for change in (*earlier, statement):
+        if bool(fields) != (change.kind == "registry.enrol"):  # execution rejects the others
+            fields.update(change.payload)
+    yard = yard_of(statement.sub, fields) if fields else None
     # A yard whose keys are all revoked has given up its place, and takes it anew with its next key.
-    return None if yard in enrolled_yards([record]) else yard
+    return None if record and yard in enrolled_yards([record]) else yard
 
 
 def rival_of(yard: Yard, others: Iterable[Yard]) -> str | None:

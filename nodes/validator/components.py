@@ -501,7 +501,7 @@ class ValidatorComponents(ABC):
             confirm=self.reads.confirm,
             traces=self.traces,
             budgets=self.budgets,
-            places=YardPlaces(self.chain.state, self.records),
+            places=YardPlaces(self.chain.state, self.records, self.proposals),
         )
         self.service = ValidatorService(
             self.chain,

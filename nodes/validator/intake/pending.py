@@ -170,6 +170,9 @@ class StatementQueue:
     def __len__(self) -> int:
         return len(self._pending)
 
+    def __contains__(self, raw: object) -> bool:
+        return raw in self._pending
+
     @property
     def in_flight(self) -> int:
         return self._in_flight

@@ -285,15 +285,12 @@ class SubmissionHandler:
             replies.put(to_result(tag, TemporaryRefusal(False, "the same findings are being recorded", RETRY_MS)))
             return
 
-        places = self._places if statement.kind.startswith("registry.") else None
-        if places is not None:
-            places.queued(statement)
+        if self._places is not None and statement.kind.startswith("registry."):
+            self._places.queued(statement)
 
         def answered(result: object) -> None:
             if findings:
                 self._queued_findings.pop(findings, None)
-            if places is not None:
-                places.answered(statement)
             self._rejections.ended(issuer)
             if budgets is not None:
                 budgets.release(issuer, cost_bytes)

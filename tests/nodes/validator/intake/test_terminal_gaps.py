@@ -75,12 +75,20 @@ def test_customs_get_their_steps(name, fields):
     assert refusal_of(IndexedPost(), "enrol", present(enrolment(fields)), name) is None
 
 
-def place_refusal(post, name, event="enrol", payload=None, places=None):
+class Intake:
+    def __init__(self, post):
+        self.queue = set()
+        self.places = YardPlaces(post.chain.state, post.records, self.queue)
+
+
+def place_refusal(post, name, event="enrol", payload=None, intake=None):
     payload = payload or {"key": c.key_of(name).cose_key, **YARD}
     statement = c.fake_statement(f"registry.{event}", KZ_REGISTRAR, name, payload, post.now_ms // 1000)
-    places = places or YardPlaces(post.chain.state, post.records)
-    refusal = places.rejection(statement)
-    places.queued(statement)
+    intake = intake or Intake(post)
+    refusal = intake.places.rejection(statement)
+    if refusal is None:
+        intake.places.queued(statement)
+        intake.queue.add(statement.raw)
     assert refusal is None or "its own firm's" in advice_of(refusal.outcome).do
     return refusal and refusal.detail
 
@@ -123,10 +131,33 @@ def test_a_yard_returns_to_its_place_only_while_that_is_free(leaving, returning)
 @pytest.mark.parametrize("kind", ["kz/scale-", "kz/terminal/firm-", "kz/yard/firm-", "kz/lane/yard-"])
 def test_a_place_is_taken_while_its_enrolment_is_being_ordered(kind):
     post = IndexedPost()
-    places = YardPlaces(post.chain.state, post.records)
+    intake = Intake(post)
 
-    assert place_refusal(post, f"{kind}7", places=places) is None
-    assert f"{kind}7" in place_refusal(post, f"{kind}9", places=places)
+    assert place_refusal(post, f"{kind}7", intake=intake) is None
+    assert f"{kind}7" in place_refusal(post, f"{kind}9", intake=intake)
+    intake.queue.clear()
+    assert place_refusal(post, f"{kind}9", intake=intake) is None
+
+
+MOVED = ("assign_post", {"post": PLACE} | WHY)
+YARD_ELSEWHERE = enrolment(YARD | {"post": "KZ/MILL@1,2"})
+
+
+@pytest.mark.parametrize("is_enrolled", [True, False])
+def test_a_change_is_checked_together_with_the_queued_ones_of_its_terminal(is_enrolled):
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, "kz/rival/scale", {"key": c.key_of("kz/rival/scale").cose_key, **YARD})
+    if is_enrolled:
+        post.must("registry.enrol", KZ_REGISTRAR, NAME, YARD_ELSEWHERE)
+        post.must("registry.change_roles", KZ_REGISTRAR, NAME, {"roles": ["carrier"]} | WHY)
+    first = ("change_roles", STEPLESS | WHY) if is_enrolled else ("enrol", YARD_ELSEWHERE)
+    intake = Intake(post)
+    assert place_refusal(post, NAME, *MOVED) is None
+    assert place_refusal(post, NAME, *first, intake) is None
+
+    assert "belongs to the firm of kz/rival/scale" in place_refusal(post, NAME, *MOVED, intake)
+    assert place_refusal(post, NAME, "assign_post", {"post": "KZ/FREE@1,2"} | WHY, intake) is None
+    assert NAME in place_refusal(post, "kz/third/gate", "enrol", enrolment(YARD | {"post": "KZ/FREE@1,2"}), intake)
 
 
 @pytest.mark.parametrize(
