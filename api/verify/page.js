@@ -28,7 +28,7 @@ const LANGUAGE_KEY = "comity.language";
 const KEPT_NAME = new Said("verify.keptFile", {});
 // More files than this get a summary, under which their reports are folded.
 const MAX_UNFOLDED = 3;
-const MAX_MISSING_CHARS = 2000;
+const [MAX_MISSING_LINES, MAX_MISSING_CHARS] = [2000, 300];
 // What a summary says of a file, the worst first.
 const STANDINGS = ["fails", "undecided", "holds"];
 const SCAN_EVERY_MS = 250;
@@ -269,7 +269,13 @@ async function verifyBundle(bundleName, { file, members }) {
     reports.push(await verifyMember(file, member));
   }
   progress.remove();
-  return reports;
+  return reports.flat();
+}
+
+// Each line begins with the MRN of a trip, and counts as one.
+function missingTrip(line) {
+  const list = line.slice(0, MAX_MISSING_CHARS);
+  return unverified(list.split(":")[0] || MISSING, "fails", new Said("batch.missing", { list }));
 }
 
 async function verifyMember(file, member) {
@@ -277,10 +283,7 @@ async function verifyMember(file, member) {
   const bytes = await readMember(file, member, most + 1).catch(() => null);
   if (!bytes || (bytes.length > most && !hasPdfName(name)))
     return unverified(name, "fails", new Said("batch.unreadable"));
-  if (name === MISSING) {
-    const list = new TextDecoder().decode(bytes).slice(0, MAX_MISSING_CHARS).trim().replaceAll("\n", "; ");
-    return unverified(name, "fails", new Said("batch.missing", { list }));
-  }
+  if (name === MISSING) return new TextDecoder().decode(bytes).trim().split("\n", MAX_MISSING_LINES).map(missingTrip);
   const made = await report(name, bytes, null);
   const { holds, assessment } = made.found?.() ?? {};
   // Nobody reads a thousand answers, so one good certificate must not stand in for the others.

@@ -70,6 +70,14 @@ def test_what_the_command_refuses_is_bad_news(page, genuine, files, method, reas
     expect(page.locator(".overview > details").first.locator(".fails")).to_contain_text(reason)
 
 
+def test_each_missing_trip_counts(page, genuine):
+    files = {"MRN.crossing": GOOD, "missing.txt": b"26KZ1: gone\n26KZ2: gone\n"}
+
+    upload(page, "#files", "certificates.zip", zipped(genuine, files))
+
+    expect(page.locator(".overview .banner.fails strong").first).to_contain_text("not to be relied on: 2 of 3")
+
+
 def test_a_damaged_directory_hides_no_member(page, genuine):
     raw = bytearray(zipped(genuine, {"MRN.crossing": GOOD, "missing.txt": b"26KZ1: gone"}))
     raw[raw.index(b"PK\x01\x02") + 33] = 1  # the first entry's comment now covers the second

@@ -20,7 +20,7 @@ _INDEX, _MISSING = "index.csv", "missing.txt"
 # One more than any verifiable file may have, so that a larger one is refused for its size.
 _READ_BYTES = max(kind.max_bytes for kind in KINDS) + 1
 _WORST_FIRST = ("invalid", "no", "open", "yes")
-_SHOWN_CHARS = 2000
+_SHOWN_LINES, _SHOWN_CHARS = 2000, 300
 _END_BYTES = 22 + 0x10000  # the end record, and the longest comment
 
 
@@ -67,7 +67,10 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
                     data = opened.read(_READ_BYTES)
             except (BadZipFile, zlib.error, EOFError, OSError, ValueError, RuntimeError) as error:  # or a password
                 stop(f"{str(shown)!r} cannot be read: {error}. Download the file again", EXIT_UNAVAILABLE)
-            yield shown, _verify_member(member.filename, data, context)
+            if member.filename == _MISSING:
+                yield from _missing_trips(shown, data)
+            else:
+                yield shown, _verify_member(member.filename, data, context)
 
 
 def total_line(file: Path, members: Sequence[tuple[Path, Verification]], language: str) -> str:
@@ -88,9 +91,14 @@ def _standing(member: Verification) -> str:
     return "yes" if member.assessment.in_order == "yes" and member.assessment.current != "no" else "open"
 
 
+def _missing_trips(shown: Path, data: bytes) -> Iterator[tuple[Path, Verification]]:
+    """Each line begins with the MRN of a trip, and counts as one."""
+    for line in data.decode(errors="replace").strip().split("\n", _SHOWN_LINES):
+        text = line[:_SHOWN_CHARS]
+        yield Path(f"{shown}/{text.partition(':')[0]}"), _failure("complete", f"certificates are missing: {text}")
+
+
 def _verify_member(name: str, data: bytes, context: Context) -> Verification:
-    if name == _MISSING:
-        return _failure("complete", f"certificates are missing: {data.decode(errors='replace')[:_SHOWN_CHARS].strip()}")
     found = verify_file(data, name, context)
     # Nobody reads a thousand answers, so one good certificate must not stand in for the others.
     mrns = [each.mrn for each in found.assessment.crossings]
