@@ -135,6 +135,7 @@ def test_the_review_of_a_lift_names_a_trip_that_was_planned_meanwhile_and_signs_
 
     expect(page.locator(".review")).to_contain_text(following)
     expect(page.locator(".review [data-staying]")).to_contain_text("Source 1")
+    expect(page.locator(".review [data-staying]")).to_contain_text(f"These holds stay on movement {following}")
     expect(page.locator(".review")).not_to_contain_text(f"You sign a note on {following}")
     page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")

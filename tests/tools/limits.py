@@ -43,6 +43,7 @@ SUBJECTS: dict[str, str] = {
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
     "movement": "contracts.escort.payloads.fields contracts.escort.history.v3.exception_guards contracts.escort.rules.*"
     " contracts.escort.payloads.events contracts.escort.payloads.lanes contracts.escort.timeline",
+    "request for a trip": "contracts.trip.v4",
     "notes on a record": "contracts.kernel.notes",
     "official document": "contracts.document.* contracts.official_documents.*"
     " api.gateway.routes.files.official_documents",

@@ -100,13 +100,25 @@ def _unstarted_trip_is_listed(found):
     return bool(has_documents or went_on_paper) and found.old == found.new._replace(records=others)
 
 
-def _china_is_asked(found):
-    def without_freeing(side):
-        return side._replace(
-            tasks={key: [each for each in tasks if each.code != "objection"] for key, tasks in side.tasks.items()}
-        )
+def _without_freeing_tasks(side):
+    return side._replace(
+        tasks={key: [each for each in tasks if each.code != "objection"] for key, tasks in side.tasks.items()}
+    )
 
-    return without_freeing(found.old) == without_freeing(found.new)
+
+def _china_is_asked(found):
+    return _without_freeing_tasks(found.old) == _without_freeing_tasks(found.new)
+
+
+def _given_up_trip_has_objected_goods(found):
+    """A trip's own objection can date from before its handover, as after a ruling. It is not in order anyway."""
+    key = f"escort/{found.statement.sub}" if found.movement else None
+    remarks = found.new.remarks.get(key, ())
+    open_remarks = {(each.topic, each.value) for each in remarks if not each.resolved}
+    is_given_up = not open_remarks.isdisjoint({("movement", "returned"), ("movement", "aborted")})
+    others = tuple(each for each in remarks if (each.topic, each.value) != ("objection", "earlier"))
+    without_doubt = found.new._replace(remarks=found.new.remarks | {key: others})
+    return is_given_up and _without_freeing_tasks(found.old) == _without_freeing_tasks(without_doubt)
 
 
 def _lane_settles_own_note(found):
@@ -137,6 +149,7 @@ INTENDED_CHANGES = (
     _objection_is_stored,
     _unstarted_trip_is_listed,
     _china_is_asked,
+    _given_up_trip_has_objected_goods,
     _lane_settles_own_note,
     _outvote_needs_officer,
     _yard_reports_late,

@@ -14,7 +14,7 @@ from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
 from tests.support.harnesses.memory_post import CN, GATE, KZ, WHEAT, WHY, MemoryPost, T, bolt, box
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots import checks
-from tests.support.lots.mishaps import BREAKDOWN, HEALTH, free
+from tests.support.lots.mishaps import BREAKDOWN, HEALTH, free, freeing_tasks
 from tests.support.lots.objections import refuse, turn_back
 from tests.support.proofs.standings import verdict, without_rows
 
@@ -397,3 +397,19 @@ def test_an_undone_abort_names_its_signer_in_the_certificate_and_the_audit(tmp_p
 
     assert [(each.value, each.seen) for each in remarks if each.topic == "set_aside"] == [("decision", KZ)]
     assert ("decision_undone", (KZ,)) in {(each.what, each.signers) for each in notices}
+
+
+def test_a_truck_whose_return_is_overturned_is_in_doubt_until_it_is_freed():
+    """It has the goods to which customs have objected. Its own record decides the verdict either way."""
+    post = MemoryPost()
+    ucr = post.declare(30)
+    mrn = post.trip(ucr, "handed_over")
+    post.do("send_back", CN, mrn, HEALTH)
+    post.rule(mrn, "delivered")
+    assert freeing_tasks(post, ucr)
+    assert checks.own_verdict(post, mrn) == "no"
+
+    free(post, ucr)
+
+    assert not freeing_tasks(post, ucr)
+    assert checks.verdict(post, mrn) == "no"

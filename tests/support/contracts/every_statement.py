@@ -278,7 +278,8 @@ def _subject(target, kind, payload, country):
         of_kind = "inspection" if "inspection" in payload else "road_permit" if "trips" in payload else "phytosanitary"
         return document_id(of_kind, country, payload["number"])
     new = {"plan": c.make_mrn(998, country), "lodge": "KZ26-999999", "request": f"NEW-{target.serial}"}
-    existing = {"escort": target.mrn, "declaration": target.ucr, "equipment": escape_plate(target.vehicle)}
+    existing = {"escort": target.mrn, "standing": target.mrn, "declaration": target.ucr}
+    existing["equipment"] = escape_plate(target.vehicle)
     named = target.subjects.get(kind) or new.get(event) or target.subjects.get(contract)
     return named or existing.get(contract, "NONE-1")
 
