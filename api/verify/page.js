@@ -264,9 +264,11 @@ async function verifyBundle(bundleName, { file, members }) {
   const reports = [];
   const progress = make("p", "summary");
   show(progress);
+  const list = members.findLast(({ name }) => name === MISSING);
   for (const member of members) {
     progress.textContent = t("batch.progress", { done: reports.length, all: members.length });
-    reports.push(await verifyMember(file, member));
+    // Copies of the list must not multiply the reports.
+    reports.push(await verifyMember(file, member, member === list ? MAX_MISSING_LINES : 1));
   }
   progress.remove();
   return reports.flat();
@@ -278,12 +280,12 @@ function missingTrip(line) {
   return unverified(list.split(":")[0] || MISSING, "fails", new Said("batch.missing", { list }));
 }
 
-async function verifyMember(file, member) {
+async function verifyMember(file, member, maxLines) {
   const [{ name }, most] = [member, maxBytesOf(member.name)];
   const bytes = await readMember(file, member, most + 1).catch(() => null);
   if (!bytes || (bytes.length > most && !hasPdfName(name)))
     return unverified(name, "fails", new Said("batch.unreadable"));
-  if (name === MISSING) return new TextDecoder().decode(bytes).trim().split("\n", MAX_MISSING_LINES).map(missingTrip);
+  if (name === MISSING) return new TextDecoder().decode(bytes).trim().split("\n", maxLines).map(missingTrip);
   const made = await report(name, bytes, null);
   const { holds, assessment } = made.found?.() ?? {};
   // Nobody reads a thousand answers, so one good certificate must not stand in for the others.

@@ -10,7 +10,8 @@ Validators refuse to enrol or change a terminal unless it meets these rules:
 - **A place belongs to one firm.** A firm's terminals have the same id up to the last slash, such as
   `kz/agro/scale-1` and `kz/agro/gate`. An id that names no firm, such as `kz/scale-1` or `kz/yard/agro`, shares
   its place with no other. A place is free again once all keys of its terminals are revoked. They get no new key
-  while another firm has it.
+  while another firm has it. Each validator checks this by itself, so do not give one place to two firms at the same
+  moment through different gateways.
 - **A customs lane has an id of its authority.** That begins with the authority's name, as in `kz-kgd/ayagoz/scale-1`.
   At the border, it may instead name a post, as in `kz/bakhty/lane-1`, or be an installation's `kz/lane/NAME`. Otherwise
   a yard could get the steps of customs by mistake.

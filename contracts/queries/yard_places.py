@@ -1,6 +1,6 @@
 """Keeps a yard's place to one firm. Validators apply this at intake, as they do the rules of `terminal_gaps`."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from comity._contracts.kernel.machine import REGISTRAR, TERMINAL
@@ -51,18 +51,21 @@ def may_place_yard(working: WorkingSet, statement: Statement) -> bool:
     return signer is not None and REGISTRAR in signer.roles and is_valid_payload(statement)
 
 
-def placed_yard(working: WorkingSet, statement: Statement, earlier: Iterable[Statement] = ()) -> Yard | None:
+def placed_yard(working: WorkingSet, statement: Statement, earlier: Sequence[Statement] = ()) -> Yard | None:
     """Return the yard that a registrar's statement would newly put at a place, after the `earlier` changes of it."""
     if not may_place_yard(working, statement):
         return None
     record = load_participant(working, statement.sub)
+    if record and statement.kind == "registry.enrol":  # execution rejects this
+        return None
     fields = _fields_of(record) if record else {}
     for change in (*earlier, statement):
         if bool(fields) != (change.kind == "registry.enrol"):  # execution rejects the others
             fields.update(change.payload)
     yard = yard_of(statement.sub, fields) if fields else None
     # A yard whose keys are all revoked has given up its place, and takes it anew with its next key.
-    return None if record and yard in enrolled_yards([record]) else yard
+    keeps_place = record and not earlier and yard in enrolled_yards([record])
+    return None if keeps_place else yard
 
 
 def rival_of(yard: Yard, others: Iterable[Yard]) -> str | None:

@@ -68,7 +68,8 @@ def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verifica
             except (BadZipFile, zlib.error, EOFError, OSError, ValueError, RuntimeError) as error:  # or a password
                 stop(f"{str(shown)!r} cannot be read: {error}. Download the file again", EXIT_UNAVAILABLE)
             if member.filename == _MISSING:
-                yield from _missing_trips(shown, data)
+                # Copies of the list must not multiply the results.
+                yield from _missing_trips(shown, data, _SHOWN_LINES if member is bundle.getinfo(_MISSING) else 0)
             else:
                 yield shown, _verify_member(member.filename, data, context)
 
@@ -91,9 +92,9 @@ def _standing(member: Verification) -> str:
     return "yes" if member.assessment.in_order == "yes" and member.assessment.current != "no" else "open"
 
 
-def _missing_trips(shown: Path, data: bytes) -> Iterator[tuple[Path, Verification]]:
+def _missing_trips(shown: Path, data: bytes, max_splits: int) -> Iterator[tuple[Path, Verification]]:
     """Each line begins with the MRN of a trip, and counts as one."""
-    for line in data.decode(errors="replace").strip().split("\n", _SHOWN_LINES):
+    for line in data.decode(errors="replace").strip().split("\n", max_splits):
         text = line[:_SHOWN_CHARS]
         yield Path(f"{shown}/{text.partition(':')[0]}"), _failure("complete", f"certificates are missing: {text}")
 

@@ -125,6 +125,7 @@ def test_a_yard_returns_to_its_place_only_while_that_is_free(leaving, returning)
     post.must("registry.enrol", KZ_REGISTRAR, "kz/rival/scale", {"key": c.key_of("kz/rival/scale").cose_key, **YARD})
 
     assert "belongs to the firm of kz/rival/scale" in place_refusal(post, NAME, *returning)
+    assert place_refusal(post, NAME) is None, "execution says that it is already enrolled"
     post.must(f"registry.{returning[0]}", KZ_REGISTRAR, NAME, returning[1])  # only the intake stands in its way
 
 
@@ -158,6 +159,18 @@ def test_a_change_is_checked_together_with_the_queued_ones_of_its_terminal(is_en
     assert "belongs to the firm of kz/rival/scale" in place_refusal(post, NAME, *MOVED, intake)
     assert place_refusal(post, NAME, "assign_post", {"post": "KZ/FREE@1,2"} | WHY, intake) is None
     assert NAME in place_refusal(post, "kz/third/gate", "enrol", enrolment(YARD | {"post": "KZ/FREE@1,2"}), intake)
+
+
+def test_a_queued_return_to_its_place_keeps_that_for_the_yard():
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(YARD))
+    intake, away = Intake(post), {"post": "KZ/MILL@1,2"} | WHY
+    assert place_refusal(post, NAME, "assign_post", away, intake) is None
+    assert place_refusal(post, NAME, *MOVED, intake) is None
+
+    post.must("registry.assign_post", KZ_REGISTRAR, NAME, away)
+
+    assert NAME in place_refusal(post, "kz/rival/gate", intake=intake)
 
 
 @pytest.mark.parametrize(
