@@ -58,7 +58,7 @@ def placed_yard(working: WorkingSet, statement: Statement, earlier: Sequence[Sta
     record = load_participant(working, statement.sub)
     if record and statement.kind == "registry.enrol":  # execution rejects this
         return None
-    fields = _fields_of(record) if record else {}
+    fields: dict[Any, Any] = _fields_of(record) if record else {}
     for change in (*earlier, statement):
         if bool(fields) != (change.kind == "registry.enrol"):  # execution rejects the others
             fields.update(change.payload)
