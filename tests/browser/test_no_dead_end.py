@@ -123,13 +123,15 @@ def test_a_slow_gateway_warns_once_and_then_lets_the_officer_sign(console, compu
     page.route("**/v1/view/**", lambda route: route.abort())
 
     def try_to_sign_after(seconds):
-        page.clock.set_fixed_time(post.now_ms / 1000 + seconds)
+        # The gateway's clock moves too, because it refuses a new token from the future.
+        post.now_ms += seconds * 1000
+        page.clock.set_fixed_time(post.now_ms / 1000)
         page.click("[data-review]")
         page.click("[data-sign]")
 
     try_to_sign_after(15)
     expect(page.locator(".error-summary")).to_be_visible()
     page.evaluate(ARRIVE_LATE, f"v1/view/escort/{mrn}")
-    try_to_sign_after(30)
+    try_to_sign_after(15)
 
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
