@@ -122,7 +122,8 @@ SUBJECTS: dict[str, str] = {
     "membership": "ledger.tlog.membership ledger.tlog.signed_changes",
     "founding a network": "nodes.setup.provisioning.founding_documents nodes.setup.provisioning.rehearsal_network",
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
-    "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
+    "other files given to commands": "api.runtime.input_files nodes.cli.participant"
+    " nodes.cli.declarations.identify:MAX_LINES"
     " nodes.config.table:MAX_CONFIG_BYTES ledger.parsing.json_text ledger.parsing.table",
     "between gateways": "api.gateway.files.copying api.gateway.files.partial_files",
     "stored attachment": "api.gateway.files.storage.file_format:MAX_HEADER_BYTES,MAX_STORED_BYTES",

@@ -22,7 +22,7 @@ from tests.support.releases.networks import network_made_by, previous_program
 @pytest.mark.processes
 async def test_newcomers_of_either_release_get_all_entries_from_the_other(tmp_path: Path) -> None:
     earlier = previous_program(tmp_path / "earlier")
-    processes = ValidatorProcesses(network_made_by(earlier, tmp_path / "net"))
+    processes = ValidatorProcesses(network_made_by(earlier, tmp_path / "net", validators_per_authority=2))
     signer = Signer(processes.network)
     keep_a_short_order(processes)
     processes.start("kz-kgd-1", "cn-gacc-1", "cn-gacc-2")
