@@ -1,7 +1,7 @@
 // Reads a gateway's ZIP file of crossing certificates, as `comity verify` does (nodes/cli/proofs/certificate_bundle.py).
 // Members are read one at a time, and none beyond its limit, so that a ZIP bomb takes little memory.
 
-export const INDEX = "index.csv";
+const NOTES = ["index.csv", "missing-pdfs.txt"]; // these are for people, and prove nothing
 export const MISSING = "missing.txt";
 
 const [END_SIGNATURE, ENTRY_SIGNATURE, HEADER_SIGNATURE] = [0x06054b50, 0x02014b50, 0x04034b50];
@@ -53,7 +53,7 @@ export async function bundleMembers(file) {
   // A ZIP file is recognised by its end, which may also be appended to a PDF.
   if ((await file.slice(0, 2).text()) !== "PK") return null;
   const all = await directoryOf(file).catch(() => null);
-  const members = all?.filter(({ name }) => name !== INDEX && !name.endsWith("/"));
+  const members = all?.filter(({ name }) => !NOTES.includes(name) && !name.endsWith("/"));
   if (!members) return [{ name: file.name, method: -1, size_bytes: 0, offset: 0 }]; // reported as unreadable
   return !members.length || members.some(({ name }) => name.endsWith(".crossing") || name === MISSING) ? members : null;
 }

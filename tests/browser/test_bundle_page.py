@@ -71,7 +71,7 @@ def test_what_the_command_refuses_is_bad_news(page, genuine, files, method, reas
 
 
 def test_each_missing_trip_counts(page, genuine):
-    files = {"MRN.crossing": GOOD, "missing.txt": b"26KZ1: gone\n26KZ2: gone\n"}
+    files = {"MRN.crossing": GOOD, "missing.txt": b"26KZ1: gone\n26KZ2: gone\n", "missing-pdfs.txt": b"26KZ3: no font"}
 
     upload(page, "#files", "certificates.zip", zipped(genuine, files))
 

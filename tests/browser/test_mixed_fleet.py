@@ -75,6 +75,7 @@ async def drive_through(lane, marks, mass_kg):
 
 
 def test_a_chinese_truck_is_registered_and_takes_tomatoes_to_kazakhstan_unattended(computers, corridor, tmp_path):
+    trip = corridor.trip(country="cn")
     page = computers.enter(corridor, authority=CN, language="zh")
     for plate, tare in (("新G·54321", "8200"), ("新g 4321挂", "6800")):
         go(page, address("sign", "equipment.register", "new"))
@@ -83,18 +84,17 @@ def test_a_chinese_truck_is_registered_and_takes_tomatoes_to_kazakhstan_unattend
         page.click("[data-review]")
         expect(page.locator(".error-summary")).to_contain_text("不符合中国号牌格式")
         page.fill("[name='#plate']", plate)
+        page.select_option("[name=carrier]", trip.carrier)  # a connector plans only a carrier's own vehicles
         sign(page)
         go(page, "#/decide")
         expect(page.locator("#work")).to_contain_text("CN/新G")
-        assert (
-            "CN/新G" in command(corridor, f"{CN}/officer", "equipment", "attest", plate, "--tare", f"{tare}kg").stdout
-        )
+        attestation = ("equipment", "attest", plate, "--tare", f"{tare}kg", "--carrier", trip.carrier)
+        assert "CN/新G" in command(corridor, f"{CN}/officer", *attestation).stdout
     for question in (("find", "G54321"), ("equipment", "list", "--csv"), ("equipment", "history", "新G54321")):
         printed = command(corridor, f"{CN}/officer", *question).stdout
         assert ("CN/新G54321" in printed, "_65B0" in printed) == (True, False), printed
         assert printed.startswith("\ufeff") == ("--csv" in question)
 
-    trip = corridor.trip(country="cn")
     trip.goods = corridor.running.scenario.declarations["070200"]
     corridor.do(trip.declare())
     cast = Participants(corridor.running.running, corridor.running.keys, tmp_path)

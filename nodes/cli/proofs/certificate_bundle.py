@@ -16,7 +16,8 @@ from comity._ledger.paths import is_file
 from comity._nodes.cli.offline import stop
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 
-_INDEX, _MISSING = "index.csv", "missing.txt"
+_MISSING = "missing.txt"
+_NOTES = {"index.csv", "missing-pdfs.txt"}  # these are for people, and prove nothing
 # One more than any verifiable file may have, so that a larger one is refused for its size.
 _READ_BYTES = max(kind.max_bytes for kind in KINDS) + 1
 _WORST_FIRST = ("invalid", "no", "open", "yes")
@@ -39,7 +40,7 @@ def is_bundle(file: Path) -> bool:
             end = opened.read().rpartition(b"PK\x05\x06")[2]
             if int.from_bytes(end[6:8], "little") not in (len(names), 0xFFFF):
                 raise BadZipFile
-            return set(names) <= {_INDEX} or any(name.endswith(".crossing") or name == _MISSING for name in names)
+            return set(names) <= _NOTES or any(name.endswith(".crossing") or name == _MISSING for name in names)
     except OSError:
         return False
     except BadZipFile, NotImplementedError, UnicodeDecodeError:
@@ -47,10 +48,10 @@ def is_bundle(file: Path) -> bool:
 
 
 def verify_bundle(file: Path, context: Context) -> Iterator[tuple[Path, Verification]]:
-    """The index proves nothing, and is left out. A trip that the gateway calls missing is a failure."""
+    """A trip whose certificate the gateway calls missing is a failure."""
     click.echo(f"note: nothing proves that {str(file)!r} has all your trips, and its index is not checked", err=True)
     with ZipFile(file) as bundle:
-        members = [each for each in bundle.infolist() if each.filename != _INDEX and not each.is_dir()]
+        members = [each for each in bundle.infolist() if each.filename not in _NOTES and not each.is_dir()]
         if any(each.filename.endswith(".pdf") for each in members):
             click.echo(f"note: {translate('en', 'batch.pages')}", err=True)
         if not members:

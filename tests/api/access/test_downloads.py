@@ -1,8 +1,15 @@
-"""A long download ends when its caller loses its rights."""
+"""A long download ends when its caller loses its rights, and says what it lacks."""
+
+import io
+import zipfile
+from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
 from comity._api.gateway.routes import downloads
+from comity._api.gateway.routes.proofs import bundles
+from comity._api.protocol.problems import Problem
 from tests.support.access import outsiders
 from tests.support.access import story as s
 from tests.support.access.table import leave
@@ -69,6 +76,18 @@ async def test_a_download_breaks_off_after_a_change_of_its_callers_rights(tmp_pa
     is_complete = not parts[-1].get("more_body")
     assert is_complete is (change == "nothing")
     assert (len(parts) == 1) is (change != "nothing")
+
+
+async def test_a_trip_that_lacks_only_its_pdf_is_not_called_missing(tmp_path, monkeypatch):
+    monkeypatch.setattr(bundles, "render_pdf", AsyncMock(side_effect=Problem("not_printed", "no font")))
+    async with both_gateways(s.in_memory(), tmp_path) as gateways:
+        probe = gateways["kz-kgd"]
+        probe.gateway.config = replace(probe.gateway.config, policy=tmp_path / "network.policy")
+        answer = await probe.ask("GET", f"/v1/certificates?pdf=true&mrn={s.MRN}", probe.token(OFFICER))
+
+    bundle = zipfile.ZipFile(io.BytesIO(answer.body))
+    assert bundle.namelist() == [f"{s.MRN}.crossing", "missing-pdfs.txt"]
+    assert bundle.read("missing-pdfs.txt").decode() == f"{s.MRN}: no font\n"
 
 
 async def test_of_a_backup_only_the_files_of_states_are_served(tmp_path):

@@ -122,7 +122,7 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
     summary="The crossing certificates of a period or a truck, as a ZIP file",
     description=(
         f"One for each trip that `GET /v1/trips` lists, at most {MAX_BUNDLED_CERTIFICATES}. If one cannot be made, "
-        "`missing.txt` in the file says why."
+        "`missing.txt` in the file says why. If only its PDF cannot be made, `missing-pdfs.txt` does."
     ),
     response_class=Response,
     responses={
@@ -194,10 +194,13 @@ async def get_certificates(
                 trip.files += own
                 for file in own.items():
                     yield file
-        missing = [f"{trip.mrn}: {trip.problem}\n" for trip in trips if trip.problem]
+        missing = [f"{trip.mrn}: {trip.problem}\n" for trip in trips if not trip.files]
         missing += (f"{mrn}: {_SET_ASIDE}, so it may not match your filters\n" for mrn in unreadable)
         if missing:
             yield "missing.txt", "".join(missing).encode()
+        # Verifiers count each trip of `missing.txt` as a failure, but these trips have their certificates.
+        if unprinted := [f"{trip.mrn}: {trip.problem}\n" for trip in trips if trip.files and trip.problem]:
+            yield "missing-pdfs.txt", "".join(unprinted).encode()
         if corridor is not None:
             yield "index.csv", index_csv(trips, corridor, language)
 

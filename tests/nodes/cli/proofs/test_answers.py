@@ -116,6 +116,7 @@ def test_an_archive_is_referred_to_the_audit(verify, tmp_path):
         ({"26KZ1.crossing": "yes"}, 1, "expected the certificate of 26KZ1"),
         ({"missing.txt": b"26KZ1: no validator answers"}, 1, "26KZ1: no validator answers"),
         ({"missing.txt": b"26KZ1: gone\n26KZ2: gone\n"}, 1, "trips: 3; in order: 1"),
+        ({"missing-pdfs.txt": b"26KZ1: no font"}, 0, "trips: 1; in order: 1"),
         ({"invoice.txt": b"1"}, 1, "invoice.txt: unknown"),
     ],
 )
