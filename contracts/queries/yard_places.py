@@ -48,11 +48,14 @@ def _fields_of(participant: Participant) -> dict[str, Any]:
 
 def may_place_yard(working: WorkingSet, statement: Statement) -> bool:
     signer = load_participant(working, statement.iss) if statement.kind in _PLACING_KINDS else None
-    return signer is not None and REGISTRAR in signer.roles and is_valid_payload(statement)
+    if signer is None or REGISTRAR not in signer.roles or not is_valid_payload(statement):
+        return False
+    record = load_participant(working, statement.sub)
+    return record is None or record.authority == signer.authority
 
 
 def placed_yard(working: WorkingSet, statement: Statement, earlier: Sequence[Statement] = ()) -> Yard | None:
-    """Return the yard that a registrar's statement would newly put at a place, after the `earlier` changes of it."""
+    """Return the yard that a registrar's statement would leave at a place, after the `earlier` changes of it."""
     if not may_place_yard(working, statement):
         return None
     record = load_participant(working, statement.sub)
@@ -62,10 +65,7 @@ def placed_yard(working: WorkingSet, statement: Statement, earlier: Sequence[Sta
     for change in (*earlier, statement):
         if bool(fields) != (change.kind == "registry.enrol"):  # execution rejects the others
             fields.update(change.payload)
-    yard = yard_of(statement.sub, fields) if fields else None
-    # A yard whose keys are all revoked has given up its place, and takes it anew with its next key.
-    keeps_place = record and not earlier and yard in enrolled_yards([record])
-    return None if keeps_place else yard
+    return yard_of(statement.sub, fields) if fields else None
 
 
 def rival_of(yard: Yard, others: Iterable[Yard]) -> str | None:
@@ -73,7 +73,8 @@ def rival_of(yard: Yard, others: Iterable[Yard]) -> str | None:
     return next((each.terminal for each in others if each.place == yard.place and each.firm != yard.firm), None)
 
 
-def place_taken(yard: Yard, others: Iterable[Yard]) -> tuple[Outcome, str] | None:
-    rival = rival_of(yard, others)
+def place_taken(yard: Yard, enrolled: Sequence[Yard], queued: Iterable[Yard] = ()) -> tuple[Outcome, str] | None:
+    """Return the refusal of a yard that is new to another firm's place. One that is there already may stay."""
+    rival = None if yard in enrolled else rival_of(yard, [*enrolled, *queued])
     advice = "a yard needs a place of its own, and one firm's ids name it before the last slash, as in kz/agro/scale-1"
     return (Outcome.POST_NOT_OF_TERMINAL, f"this place belongs to the firm of {rival}; {advice}") if rival else None

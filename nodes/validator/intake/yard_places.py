@@ -26,12 +26,14 @@ class YardPlaces:
         self._changes: dict[str, list[_Change]] = {}  # by participant
 
     def rejection(self, statement: Statement) -> Rejected | None:
+        if statement.raw in self._queue:  # it may still be executed, so a refusal of its repeat could be untrue
+            return None
         for yard in self._yards_of(statement):
             stored = (self._state.get(key) for key in self._records.keys(participant_key(""), ""))
             # Most participants are trucks, which need not be decoded.
             nearby = (decode_participant(raw) for raw in stored if raw and yard.place.encode() in raw)
             queued = (each for name in self._changes for change in self._queued(name) for each in change.yards)
-            if fault := place_taken(yard, [*enrolled_yards(nearby), *queued]):
+            if fault := place_taken(yard, enrolled_yards(nearby), queued):
                 return Rejected(*fault)
         return None
 

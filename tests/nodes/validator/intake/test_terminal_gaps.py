@@ -81,9 +81,9 @@ class Intake:
         self.places = YardPlaces(post.chain.state, post.records, self.queue)
 
 
-def place_refusal(post, name, event="enrol", payload=None, intake=None):
+def place_refusal(post, name, event="enrol", payload=None, intake=None, signer=KZ_REGISTRAR):
     payload = payload or {"key": c.key_of(name).cose_key, **YARD}
-    statement = c.fake_statement(f"registry.{event}", KZ_REGISTRAR, name, payload, post.now_ms // 1000)
+    statement = c.fake_statement(f"registry.{event}", signer, name, payload, post.now_ms // 1000)
     intake = intake or Intake(post)
     refusal = intake.places.rejection(statement)
     if refusal is None:
@@ -171,6 +171,36 @@ def test_a_queued_return_to_its_place_keeps_that_for_the_yard():
     post.must("registry.assign_post", KZ_REGISTRAR, NAME, away)
 
     assert NAME in place_refusal(post, "kz/rival/gate", intake=intake)
+
+
+def test_a_yard_keeps_its_place_while_its_keys_are_being_replaced():
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(YARD))
+    intake = Intake(post)
+    assert place_refusal(post, NAME, "rotate", NEW_KEY, intake) is None
+
+    post.must("registry.revoke_all", KZ_REGISTRAR, NAME, WHY)
+
+    assert NAME in place_refusal(post, "kz/rival/gate", intake=intake)
+
+
+def test_a_yard_that_shares_its_place_already_can_be_changed_twice():
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(YARD))
+    post.must("registry.enrol", KZ_REGISTRAR, "kz/rival/scale", {"key": c.key_of("kz/rival/scale").cose_key, **YARD})
+    intake = Intake(post)
+
+    assert place_refusal(post, NAME, "rotate", NEW_KEY, intake) is None
+    assert place_refusal(post, NAME, "assign_steps", {"steps": ["load"]} | WHY, intake) is None
+
+
+def test_the_other_sides_registrar_reserves_no_place_for_a_yard():
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, YARD_ELSEWHERE)
+    intake = Intake(post)
+
+    assert place_refusal(post, NAME, *MOVED, intake, signer="cn-gacc/registrar") is None
+    assert place_refusal(post, "kz/rival/gate", intake=intake) is None
 
 
 @pytest.mark.parametrize(
