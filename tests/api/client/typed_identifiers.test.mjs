@@ -8,6 +8,7 @@ const { options, posts, calls } = JSON.parse(process.env.GIVEN);
 const officer = await connect("http://gateway.invalid", { ...options, fetch: async () => Response.json({ posts }) });
 officer.identity.sign = async (_kind, _subject, payload) => payload;
 officer.send = async (payload) => payload;
+officer.findRequest = async (_carrier, reference) => reference;
 officer.trial = async () => ({});
 
 test("every field is read as Python reads it", async () => {
