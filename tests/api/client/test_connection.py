@@ -314,13 +314,14 @@ def options_of(world, who):
     return {"participant": who, "key": world.key(who).read_text(), "trust": world.trust(KZ).read_text()}
 
 
-def run_typescript_tests(world, package, serial, tests):
+def run_typescript_tests(world, package, serial, tests, *options):
     mrn = world.trip(serial, "plan")
     given = {"url": world.urls[KZ], "options": options_of(world, OFFICER), "ucr": world.lodged()[0], "mrn": mrn}
     given["otherTrust"] = world.trust(CN).read_text()
     shutil.copy(tests / "failures.json", package)
     shutil.copy(tests / "connection.test.mjs", package)
-    installed_typescript.run(package, "node", "connection.test.mjs", env=os.environ | {"GIVEN": json.dumps(given)})
+    environment = os.environ | {"GIVEN": json.dumps(given)}
+    installed_typescript.run(package, "node", *options, "connection.test.mjs", env=environment)
 
 
 def test_the_typescript_package_resends_and_verifies(world, package):
@@ -334,7 +335,8 @@ def test_the_previous_typescript_package_passes_its_own_tests(world, tmp_path):
     package.mkdir()
     installed_typescript.project(package, tools=False, checkout=earlier)
     (tests,) = (earlier / "tests").rglob("connection.test.mjs")
-    run_typescript_tests(world, package, 711, tests.parent)
+    # The changelog says that the verifier of 0.14.0 refuses a certificate with rows.
+    run_typescript_tests(world, package, 711, tests.parent, "--test-skip-pattern=stale certificate")
 
 
 def test_the_typescript_package_signs_in_a_browser(world, package):

@@ -55,6 +55,7 @@ async def test_one_line_counts_the_other_imports(lot, tmp_path):
     pages = [" ".join(page.extract_text().split()) for page in PdfReader(BytesIO(pdf)).pages]
     assert len(pages) <= 6
     assert "Released: 98;" in " ".join(pages)
-    assert number(1) in pages[0]
+    assert "the goods count as refused" in pages[0]
+    assert number(1) in " ".join(pages)
     assert "PH-4711 Phytosanitary certificate" in pages[0]
     assert "[U+" not in " ".join(pages)

@@ -21,7 +21,7 @@ from tests.support.harnesses.served_gateway import bearer
 from tests.support.waiting import PATIENCE_S, wait_until
 
 COSE = "application/cose"
-GATE, REGISTRAR = "kz/terminal/gate-1", f"{KZ}/registrar"
+GATE, REGISTRAR = f"{KZ}/gate-1", f"{KZ}/registrar"
 KINDS = ("statement", "file", "hold", "opening")
 PAUSE_S = 0.6
 
