@@ -81,6 +81,7 @@ class Site:
             urls = {side: each.url for side, each in firsts.items()} | {KZ: gateway.url}
             cast = Participants(SimpleNamespace(network=network, url=urls.get), keys, folder)
             self.casts.append(await self._stack.enter_async_context(aclosing(cast)))
+        self.casts[1]._serials = self.casts[0]._serials  # both sign on one ledger, where a number is used once
         await enrol(self.casts[0])
         key.touch(0o600)
         key.write_bytes(keys[OFFICER].to_pem())
