@@ -17,9 +17,9 @@ _BINARY_FORMATS = (
     (b"\x1f\x8b", "a compressed file: unpack it first"),
 )
 _ONLY_CHINESE = re.compile(r"[\x00-\x7f\u4e00-\u9fff]+")
-# Four Russian letters, or an accent or a middle dot amid a word, as in N·W. In GBK the first would be four syllables
-# that all begin with xi, and the others a Chinese character between Latin letters.
-_EUROPEAN_WORD = re.compile(rb"(\xd0[\xa1-\xbf]){4}|[A-Za-z]([\xc3-\xc5][\xa1-\xbf][a-z]|\xc2\xb7[A-Za-z])")
+# Four Russian letters, or an accent amid a word. In GBK the first would be four syllables that all begin with xi, and
+# the second a Chinese character between Latin letters.
+_EUROPEAN_WORD = re.compile(rb"(\xd0[\xa1-\xbf]){4}|[A-Za-z][\xc3-\xc5][\xa1-\xbf][a-z]")
 _WINDOWS_EURO = "comity.windows_euro"
 _LINE_END = re.compile(r"\r\n?")
 

@@ -211,11 +211,16 @@ def pair(seed, awkward):
     return two_lists(first, second, "sheet" if rng.random() < 0.3 else "file", items, tare, number, is_unrelated)
 
 
+def saved_as_csv(rows):
+    """Excel writes a byte order mark. Without it, a heading such as N·W could also be GBK, and raises a question."""
+    return as_csv(rows, ";", "utf-8-sig")
+
+
 def two_lists(first, second, scope, items, tare, *rest):
     keys = {f"{scope}{at}.{key}": text for at, each in enumerate((first, second), 1) for key, text in each[1].items()}
     if scope == "sheet":
         return Layout(as_xlsx(first[0], Second=second[0]), [], items, tare, keys, *rest)
-    return Layout(as_csv(first[0], ";"), [InputFile(as_csv(second[0], ";"))], items, tare, keys, *rest)
+    return Layout(saved_as_csv(first[0]), [InputFile(saved_as_csv(second[0]))], items, tare, keys, *rest)
 
 
 def layout(seed, awkward):
@@ -230,7 +235,7 @@ def layout(seed, awkward):
         columns = naming + rng.sample(invoice + packing, len(invoice + packing))
         rows, keys = table(rng, items, columns, language, awkward, tare, gap=2 * (form == "merged"))
         if form == "one":
-            return Layout(as_csv(rows, ";"), [], items, tare, keys)
+            return Layout(saved_as_csv(rows), [], items, tare, keys)
         above = int(keys["heading_row"]) - 2
         # Every heading is merged over two rows, and a title over all columns.
         rows.insert(above + 1, [])
