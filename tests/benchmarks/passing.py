@@ -125,7 +125,7 @@ def new_key(folder: Path) -> PrivateKey:
 async def lane(started: DemoNetwork, folder: Path, name: str) -> AsyncIterator[Lane]:
     """`comity bridge lane`, enrolled for the post from which the trucks leave."""
     home, key = started.scenario.authorities[0], new_key(folder)
-    who = f"kz/terminal/{name}"
+    who = f"{home.name}/{name}"
     enrolled = c.with_steps({"key": key.public.cose_key, "roles": ["terminal"]})
     await started.traffic.submit(home.registrar, home.name, "registry.enrol", who, enrolled)
     found = Lane(name, free_port())

@@ -24,7 +24,7 @@ def test_the_head_of_a_post_sees_the_border_and_follows_each_figure_to_its_entry
     page = computers.enter(corridor, link={"to": "overview"})
     requests = []
     page.on("request", lambda request: requests.append(request.url))
-    for post in ("Bakhty", "Baketu"):
+    for post in ("KZ/ELEVATOR-1", "Bakhty"):  # without a corridor file, nothing gives the position of Baketu
         expect(page.locator(".map-post", has_text=post)).to_have_count(1)
     expect(page.locator(".map-corridor").first).to_be_attached()
     expect(page.locator(".leaflet-control-scale-line")).to_contain_text("m")

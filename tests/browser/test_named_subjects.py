@@ -96,7 +96,7 @@ def test_the_second_officer_sees_and_signs_the_list_of_a_ruling(computers, corri
 def test_a_movement_shows_what_stops_it_and_a_scale_that_is_outvoted_reaches_the_queue(computers, corridor):
     page, trip = computers.enter(corridor), corridor.trip()
     corridor.on_the_road(trip)
-    faulty, sound = (f"kz/terminal/scale-{corridor.serial()}" for _ in range(2))
+    faulty, sound = (f"{KZ}/scale-{corridor.serial()}" for _ in range(2))
     for scale in (faulty, sound):
         key = corridor.running.keys[scale] = PrivateKey.generate()
         say(

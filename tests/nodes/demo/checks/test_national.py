@@ -81,7 +81,7 @@ def test_the_short_demo_fits_a_screen_and_keeps_drafts_and_certificates(tmp_path
     assert len(done.stdout.splitlines()) <= 24
     certificate, page = (tmp_path / line.split()[-1] for line in done.stdout.splitlines()[-2:])
     printed = "".join(each.get_textpage().get_text_range() for each in pypdfium2.PdfDocument(certificate))
-    assert "Import released" in printed
+    assert "not only this truck: released" in " ".join(printed.split())
     assert "PH-2026-1101" in printed
     assert [text for text in ("Import figures", "Released by", "Exit confirmed by") if text in printed] == []
     counts = re.search(
