@@ -107,7 +107,10 @@ def test_both_verifiers_agree_on_second_attempts(first, node, tmp_path):
                 remarks = Case("", readers.certificate(load.trip.mrn)).expected().assessment.remarks
                 # A refusal that did not name the truck shows as a resolved cancellation.
                 shows_lifting = {("lifted_refusal", False), ("import", True)} & {(e.topic, e.resolved) for e in remarks}
-                assert shows_lifting or not load.was_freed or story.refusals_of(load), seed
+                # Rows show nothing of the truck that had the load before, so the later one shows only its freeing.
+                is_second_attempt = len(load.trips) > 1
+                shows_freeing = is_second_attempt and ("objection", "freed") in {(e.topic, e.value) for e in remarks}
+                assert shows_lifting or shows_freeing or not load.was_freed or story.refusals_of(load), seed
     assert_same_answers(cases, run(node, cases, tmp_path))
 
 
