@@ -19,7 +19,7 @@ from tests.support.nodes.live_border import LiveBorder, production_network
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.processes
-SCALE = "kz/bakhty/scale"
+SCALE = "kz/weighbridge/bakhty"
 CORRUPT = "kz-kgd/officer-2"
 PLATE = "KZ/778ABC18"
 
